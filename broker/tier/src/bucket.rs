@@ -100,8 +100,8 @@ impl Tier {
         let bytes = frame::encode(magic, message);
         self.put(key, bytes.clone()).await?;
         // Read the object back and check its own checksum. A comparison with our bytes would not
-        // work: another broker may have written this revision with other contents, such as older
-        // tier heads.
+        // work: another broker may have written this revision with other contents, for example with
+        // references to older manifests.
         let stored = self.store().read(key, 0..SNAPSHOT_BYTES_MAX).await?;
         if unframe(magic, &stored).is_ok() {
             return Ok(());

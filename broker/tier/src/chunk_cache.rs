@@ -87,8 +87,8 @@ impl ChunkCache {
     }
 
     /// Returns how many bytes of unread chunks one reader may hold: the space that unread chunks do
-    /// not use yet, but at most half of the cache. With `n` readers, each ends up with `1 / (n +
-    /// 1)` of the cache, and an equal share stays free for a new reader.
+    /// not use yet, but at most half of the cache. Three readers, for example, end up with a
+    /// quarter of the cache each, and the last quarter stays free for a new reader.
     pub(crate) fn share_bytes(&self) -> u64 {
         (self.capacity_bytes - self.lock().unread.bytes).min(self.capacity_bytes / 2)
     }

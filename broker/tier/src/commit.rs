@@ -1,5 +1,6 @@
 //! Writes a manifest that references the uploaded segments (steps 2 and 3 of an upload in
-//! `docs/internals/format/tier.md`). The metadata then commits it as the partition's head.
+//! `docs/internals/format/tier.md`). The metadata then commits it as the partition's current
+//! manifest, called its head.
 
 use bytes::Bytes;
 use headwater_log::planted::{self, Bug};

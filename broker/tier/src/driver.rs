@@ -183,8 +183,8 @@ impl Driver {
             let mut timer = host
                 .sleep(due_ms.saturating_sub(self.parts.now_ms()))
                 .fuse();
-            // Prefer completions. They cannot starve the timer, because only the timer creates new
-            // jobs.
+            // Handle finished jobs before the timer. They cannot starve the timer: only the timer
+            // starts new jobs, so the finished ones run out.
             let completion = select_biased! {
                 completion = self.running_jobs.select_next_some() => Some(completion),
                 () = timer => None,

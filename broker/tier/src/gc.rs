@@ -59,8 +59,9 @@ pub struct GcReport {
 #[derive(Default)]
 struct References {
     objects: HashSet<Uuid>,
-    /// The pages that were read, each with the offset from which it is live. Successive manifests
-    /// share most pages, and this avoids reading them again.
+    /// The pages (objects that hold a manifest's older entries) that were already read, each with
+    /// the offset from which its entries are in use. Successive manifests share most pages, and
+    /// this set avoids reading a page again.
     read_pages: HashSet<(Uuid, Offset)>,
 }
 
@@ -206,9 +207,9 @@ impl Tier {
         Ok(is_found)
     }
 
-    /// Returns the numbers of the manifests above `head`. A listing may be stale and omit some.
-    /// Writers take consecutive numbers, so the omitted ones are found by requesting each next
-    /// number directly.
+    /// Returns the numbers of the manifests that are newer than `head`, the committed one. A
+    /// listing may be stale and omit some. Writers take consecutive numbers, so this finds the
+    /// omitted manifests by requesting each next number directly.
     async fn manifests_after(
         &self,
         key: PartitionKey,
@@ -291,9 +292,10 @@ impl Tier {
                 .list(&prefix, None, objects_max.min(LIST_PAGE_SIZE))
         };
         let mut listed = list().await?;
-        // An empty listing may be so stale that it predates the topic. If objects remained, a
-        // recovery could bring the topic back. So write a marker object: a listing that shows the
-        // marker is newer than the deletion, and can be trusted.
+        // An empty listing does not prove that the objects are gone: it may be so stale that it
+        // predates the topic. If objects remained, a recovery could bring the topic back. So write
+        // a marker object and list again. A listing that shows the marker is newer than the topic's
+        // deletion, and can be trusted.
         if listed.is_empty() && cluster == self.cluster() {
             fence.check_deletion(self, now_ms).await?;
             self.put(&marker, Bytes::new()).await?;

@@ -120,7 +120,8 @@ pub fn clock(cluster: Uuid, upload: Uuid) -> String {
     format!("{cluster}/clock/{upload}")
 }
 
-/// Prefix of the transfer objects of one broker, or of all.
+/// Prefix of the transfer objects (which carry replicated batches through the bucket) of one
+/// broker, or of all brokers if `broker` is `None`.
 pub fn transfer_prefix(cluster: Uuid, broker: Option<BrokerId>) -> String {
     let broker = broker.map(|it| format!("{:010}-", it.0));
     format!("{cluster}/transfer/{}", broker.unwrap_or_default())

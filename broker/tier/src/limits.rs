@@ -73,7 +73,8 @@ pub const RETRY_MS_MAX: u64 = 30_000;
 
 /// After a request to delete records, a new manifest must record the new log start. This is the
 /// minimum interval between manifests that are written only for that purpose. The interval is
-/// shorter if the configured recovery point requires it.
+/// shorter if the recovery point (the configured maximum delay until a change reaches the tier)
+/// requires it.
 pub const TRIM_INTERVAL_MS: u64 = 60_000;
 
 /// Maximum age, by the local clock, that the last check for a fence and a newer owner may have when

@@ -27,7 +27,8 @@ pub struct Lineage {
     pub name: Option<String>,
     /// The cluster that it was restored from.
     pub parent: Option<Uuid>,
-    /// The clusters that this one replaces, each with its newest snapshot revision at that time.
+    /// The clusters that this one replaces. Each has the revision of its newest metadata snapshot
+    /// at the time when it was replaced.
     pub predecessors: BTreeMap<Uuid, Option<u64>>,
     pub parameters: RestoreParameters,
 }

@@ -36,8 +36,9 @@ pub type GroupListings = BTreeMap<u32, Vec<GroupOffsets>>;
 /// must hold its lease.
 #[derive(Default)]
 pub struct OffsetBackups {
-    /// The last backup that was written for each coordinator. The log ends in a backup are dropped
-    /// here once the tier has all records up to them.
+    /// The last backup that was written for each coordinator. A backup also lists the offset at
+    /// which each partition's log ended. That list is dropped from memory once the tier has all
+    /// records up to those offsets.
     written: BTreeMap<u32, Backup>,
 }
 
@@ -115,9 +116,10 @@ impl OffsetBackups {
     }
 }
 
-/// Whether a backup must be written again because its log ends, `old`, are outdated by the current
-/// ones, `new`. A restore prefers a backup whose log ends the tier has reached. After a leader
-/// change or a truncation, for example, the tier might never reach `old`.
+/// Whether a backup must be written again although its offsets are unchanged. A backup lists where
+/// each log ended (`old`), and a restore prefers a backup for which the tier has all records up to
+/// those ends. The current ends (`new`) can show that the tier may never get those records, for
+/// example after a leader change or a truncation.
 fn is_outdated(old: &LogEnds, new: &LogEnds) -> bool {
     old.partitions
         .iter()

@@ -64,9 +64,10 @@ impl ReadAhead {
 }
 
 impl Tier {
-    /// If a position is being read ahead and has not been read since, returns its turn: a number
-    /// that is lower for positions whose read-ahead began earlier. A reader that can choose should
-    /// read the lowest turns first. Otherwise the data loaded for it would outgrow the cache.
+    /// Returns the turn of a position whose data was loaded ahead and has not been read yet, and
+    /// `None` for any other position. Turns number the positions in the order in which their
+    /// loading began. A reader that can choose among partitions should read the lowest turn first.
+    /// Otherwise the data loaded for that reader would outgrow the cache.
     pub fn read_ahead_turn(&self, key: PartitionKey, offset: Offset) -> Option<u64> {
         self.read_ahead.positions().get(key, offset)?.turn
     }

@@ -129,9 +129,10 @@ pub struct TierStatusSnapshot {
     pub backlog_since_ms: Option<i64>,
     pub shortfall: Option<Shortfall>,
     pub missed_recovery_point: Option<MissedRecoveryPoint>,
-    /// Whether a metadata snapshot has missed the recovery point.
+    /// Whether the upload of a metadata snapshot is later than the recovery point (the configured
+    /// maximum delay) allows.
     pub is_snapshot_overdue: bool,
-    /// Whether a backup of committed offsets has missed the recovery point.
+    /// Whether the backup of committed offsets is later than the recovery point allows.
     pub is_offset_backup_overdue: bool,
     /// Unreferenced objects that the last garbage collections left, because of the grace period or
     /// a hold.

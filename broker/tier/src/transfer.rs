@@ -20,7 +20,8 @@ impl Tier {
         }
     }
 
-    /// Downloads the range that `offer` names. The caller must verify its checksum.
+    /// Downloads the part of a transfer object that a leader has offered to this follower. The
+    /// caller must verify the checksum.
     pub async fn read_transfer(&self, offer: &Offer) -> Result<Bytes, StoreError> {
         let key = keys::transfer(self.cluster(), offer.object);
         self.store()

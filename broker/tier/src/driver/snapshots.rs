@@ -12,8 +12,8 @@ use crate::bucket::Snapshot;
 /// recover the data of a topic that is in no snapshot.
 ///
 /// Changes of the topic defaults have the same delay. So do security changes, because otherwise a
-/// restore could bring back a revoked user. Changes that only advance tier heads are frequent, so
-/// they wait for `tier.snapshot_interval`.
+/// restore could bring back a revoked user. Changes that only commit a partition's next manifest
+/// are frequent, so they wait for `tier.snapshot_interval`.
 const TOPIC_DELAY_MS: u64 = 1_000;
 
 /// Tracks which metadata has been uploaded.

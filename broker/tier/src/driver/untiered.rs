@@ -78,8 +78,8 @@ impl UntieredRecords {
     }
 
     /// Returns an upper bound on the time of the oldest record or deletion that the tier lacks. A
-    /// lower bound would not do: on a new leader it can be far too early, so every election would
-    /// seem to miss a short recovery point.
+    /// lower bound would not do: on a new leader it can be far too early, so after every election
+    /// the uploads would seem to exceed the recovery point (their configured maximum delay).
     pub(super) fn oldest_change_ms(&self) -> Option<i64> {
         let appended_ms = self.segments.front().map(|(_, times)| *times.end());
         appended_ms

@@ -45,10 +45,10 @@ impl Tier {
                         .to_owned(),
                 });
             };
-            // Apply an abort only to the offsets of the object whose footer lists it. A loss of
-            // committed records makes the abort unreliable elsewhere: later offsets may have been
-            // reused by other transactions, and an earlier object may hold the same transaction as
-            // committed.
+            // Apply an abort only to the offsets of the object whose footer lists it. The abort may
+            // be wrong for other objects if the partition has lost committed records: other
+            // transactions may have reused the later offsets, and an earlier object may have been
+            // uploaded when the same transaction counted as committed.
             let aborted = footer
                 .aborted
                 .as_slice()

@@ -49,7 +49,8 @@ impl Tier {
         Ok(entry.latest_append_ms.min(latest_ms).max(local_ms))
     }
 
-    /// Advances `offset` past the nearby fillers and transaction markers.
+    /// Advances `offset` past fillers (batches without records) and transaction markers, but only
+    /// for a limited distance.
     pub async fn skip_to_records(
         &self,
         key: PartitionKey,

@@ -75,8 +75,9 @@ impl Candidate {
     }
 
     /// Whether this cluster was restored from `other`. Older versions did not record a cluster's
-    /// parent. For a restore by such a version, the evidence is the hold or the fence that it
-    /// placed on `other` to keep `other`'s objects from being deleted.
+    /// parent. But a restore also writes a marker (a hold or a fence) that keeps the old cluster
+    /// from deleting its objects. So such a marker from this cluster on `other` counts as evidence
+    /// too.
     pub(super) fn descends_from(&self, other: &Candidate) -> bool {
         self.parent() == Some(other.cluster)
             || self

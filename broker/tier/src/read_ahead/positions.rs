@@ -41,8 +41,9 @@ impl Positions {
         })
     }
 
-    /// Notes that a position is being read ahead, by giving it the next turn unless it has one.
-    /// Returns the number of bytes that its reader has read in sequence up to there.
+    /// Notes that a position is being read ahead, by giving it a turn (the next number in the order
+    /// of loading) unless it has one. Returns the number of bytes that its reader has read in
+    /// sequence up to there.
     pub(super) fn enter_window(&mut self, key: PartitionKey, offset: Offset) -> u64 {
         self.last_turn += 1;
         let turn = self.last_turn;

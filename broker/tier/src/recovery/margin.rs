@@ -1,12 +1,17 @@
-//! The size of the gap that a restore or a recovery leaves.
+//! After a restore or a recovery, each partition skips some offsets, so that new records do not
+//! reuse the offsets of lost records. This module holds the setting for how many to skip.
 
 use std::str::FromStr;
 
 use headwater_core::limits::{OFFSET_MARGIN_MAX, RECOVERY_GAP};
 use serde::{Deserialize, Serialize};
 
-/// The number of offsets that each partition skips beyond those that the metadata knows to be
-/// reserved. It must exceed the records that any partition has received since that metadata.
+/// The number of extra offsets that each partition skips after a restore or a recovery.
+///
+/// A leader reserves offsets in the metadata before it uses them, so all reserved offsets are
+/// skipped. But the recovered metadata may be old and lack the latest reservations. The margin
+/// covers those: it must exceed the number of records that any partition has received since that
+/// metadata was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OffsetMargin(u64);
 

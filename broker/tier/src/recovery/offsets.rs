@@ -39,7 +39,7 @@ pub(super) struct SurvivingCopies {
     /// The partitions with any local copy. Their ends are unknown until the logs are opened.
     pub(super) partitions: BTreeSet<PartitionKey>,
     /// The partitions whose local copy had all committed records at `revision`. The value is the
-    /// last leader epoch in which the partition lost records.
+    /// latest leader epoch whose leader took over without all committed records, or 0 if none did.
     pub(super) complete: BTreeMap<PartitionKey, LeaderEpoch>,
     /// The coordinators whose offsets on this disk are safe to keep: the disk has every record that
     /// was written before their commits.
@@ -55,10 +55,10 @@ pub struct OffsetPlan {
     /// The offsets that were lowered, because they were past the end of their partition.
     pub lowered_offsets: Vec<LoweredOffset>,
     pub repeated_records: Vec<RepeatedRecords>,
-    /// The groups that may not process records again although the results of processing them are
-    /// lost. A backup of offsets normally lists where each log ended at that time, which shows whether
-    /// those results have survived. These groups' backup has no such list, or
-    /// [`OffsetChoice::Newest`] chose the backup although records are missing.
+    /// The groups that may skip input whose output was lost. A backup of offsets normally lists
+    /// where each log ended at that time, which shows whether the output has survived. For these
+    /// groups, either the backup has no such list, or [`OffsetChoice::Newest`] chose the backup
+    /// although records are missing.
     pub unchecked_groups: Vec<String>,
     /// The backups that could not be read. An older backup was used in place of each.
     pub unreadable_objects: Vec<UnreadableObject>,
@@ -83,8 +83,9 @@ impl OffsetPlanner<'_> {
         Ok(plan)
     }
 
-    /// Plans the groups of one coordinator. The newest backup says which groups exist. Their
-    /// offsets come from the newest backup whose log ends are all recovered.
+    /// Plans the groups of one coordinator. The newest backup says which groups exist. Each backup
+    /// also lists where every log ended when it was made. The groups' offsets come from the newest
+    /// backup for which all logs are recovered up to those ends.
     async fn plan_coordinator(
         &self,
         coordinator: u32,
@@ -153,8 +154,9 @@ impl OffsetPlanner<'_> {
             .partition(key)
             .and_then(|scan| scan.manifest.as_ref());
         let tier_end = manifest.map_or(Offset::ZERO, |manifest| {
-            // After a loss of records, a later leader may have reused these offsets for other
-            // records. So count the tier only up to where a later epoch starts.
+            // The backup saw the log end at `end`, in the epoch `end.leader_epoch`. If records were
+            // lost afterwards, a later leader may have written other records below that offset. So
+            // count the tier's records only up to where a later epoch starts.
             let later = manifest
                 .epochs
                 .entries()
@@ -181,8 +183,9 @@ impl OffsetPlanner<'_> {
     /// Whether a topic that existed at `revision` was deleted later, as opposed to being lost.
     fn is_deleted(&self, topic: TopicId, revision: Revision) -> bool {
         let source = &self.scan.source;
-        // A later image that lacks the topic proves a deletion only if no quorum recovery lies in
-        // between, because a recovery can lose topics too.
+        // If later metadata lacks the topic, the topic was normally deleted. But a quorum recovery
+        // can lose topics too, so the later metadata counts only if no recovery happened in
+        // between.
         let shows_deletions = |later: Revision| {
             revision <= later && revision.recovery_count() == later.recovery_count()
         };
@@ -258,8 +261,9 @@ impl OffsetPlanner<'_> {
 /// Returns the offset up to which the partition was uploaded before a quorum recovery happened.
 /// Only recoveries after the leader epoch `epoch` count.
 ///
-/// Uploads after such a recovery do not prove that a group's output survived. They may hold output
-/// that the recovery has aborted, and later deletions hide which records the recovery has lost.
+/// Uploads after such a recovery do not prove that a group's output survived. The recovery may have
+/// aborted the transaction that wrote the output. It may also have lost the output, which no longer
+/// shows once those offsets have been deleted.
 fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     let is_before = |other: LeaderEpoch| {
         other.0 / RECOVERY_LEADER_EPOCH_GAP <= epoch.0 / RECOVERY_LEADER_EPOCH_GAP
@@ -267,8 +271,8 @@ fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     if is_before(manifest.leader_epoch) {
         return manifest.end;
     }
-    // Only the entries in the manifest itself count. Older entries are in pages, which do not
-    // record the leader epochs of their uploads.
+    // Search only the entries in the manifest itself. Older entries have moved to separate objects
+    // (pages), which do not record the leader epochs of their uploads.
     let mut entries = manifest.entries.iter();
     let last = entries.rfind(|entry| is_before(entry.leader_epoch));
     last.map_or(Offset::ZERO, |entry| entry.end)

@@ -39,10 +39,10 @@ impl Cut {
             return;
         } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
             // This timestamp is far older than the requested time, so it does not show when its
-            // batch was appended. An earlier batch may have seemed later than the requested time.
-            // But this timestamp continues the rising series from before that batch, so that batch
-            // may just have come from a producer with a wrong clock. Keep all batches so far, and
-            // report the uncertainty.
+            // batch was appended. `end` may already point at an earlier batch with a timestamp
+            // after the requested time. But if the timestamps before and after that batch keep
+            // rising, as in 10, 900, 11, the 900 may come from a producer with a wrong clock. So
+            // keep all batches so far, and report the uncertainty.
             self.end = None;
             self.is_uncertain = true;
         }
@@ -106,8 +106,8 @@ async fn scan(
     let markers = &footer.append_markers;
     let (earlier, later) = markers.split_at(markers.partition_point(|(_, ms)| *ms <= until_ms));
     let start = entry.start.max(manifest.start);
-    // A mark is exact only if the uploader appended that batch as the leader, and not as a
-    // follower.
+    // A mark (a recorded append time) is exact only if the uploading broker was the leader when it
+    // appended that batch. A follower appends a batch later than its leader.
     let is_exact = |(offset, _): &&(Offset, i64)| {
         let is_own = footer.epochs.at(*offset) == Some(entry.leader_epoch);
         planted::substitute(Bug::UntilTrustsAppendTime, is_own, true)
@@ -128,7 +128,7 @@ async fn scan(
         let slice = tier
             .read(manifest.key, manifest.number, from, end, READ_BYTES)
             .await?;
-        // A filler has no timestamp.
+        // Skip fillers (batches without records), because they have no timestamp.
         for header in headers(&slice.bytes).filter(|it| !it.is_filler()) {
             cut.observe(
                 header.base_offset.max(start),

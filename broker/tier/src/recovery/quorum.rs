@@ -37,18 +37,19 @@ pub struct QuorumRecovery {
     pub image: Image,
     /// The topics that the survivor lacked, or had with older settings.
     pub topics_from_tier: Vec<String>,
-    /// Whether an earlier recovery of this survivor overlooked uploads that are in the tier.
+    /// Whether an earlier recovery from the same surviving disk overlooked uploads that are in the
+    /// tier.
     pub has_missed_uploads: bool,
-    /// The topics that were deleted according to the survivor but are still in the tier, or the
-    /// reverse.
+    /// The topics on which the surviving disk and the tier disagree: one of the two has the topic,
+    /// and the other shows it as deleted.
     pub vanished_topics: Vec<VanishedTopic>,
     pub unreadable_objects: Vec<UnreadableObject>,
     /// Missing or damaged objects.
     pub problems: Vec<ProblemReport>,
     /// The offsets from the bucket's backups, which replace the survivor's.
     pub offsets: OffsetPlan,
-    /// Whether offsets that only the survivor has, without a backup, are moved back to the log
-    /// start.
+    /// Whether groups are moved back to the log start if their committed offsets exist only on the
+    /// surviving disk, and in no backup.
     pub rewinds_other_offsets: bool,
     pub margin: OffsetMargin,
     local_copies: BTreeMap<PartitionKey, LocalCopy>,
@@ -108,8 +109,10 @@ impl QuorumRecovery {
         recovery.advance_heads(&scan)?;
         recovery.has_missed_uploads = was_recovered && recovery.has_heads_from_before_loss(own);
         if has_forked || recovery.has_missed_uploads {
-            // The survivor's history differs from the bucket's, so its revisions cannot be compared
-            // with those of the backups. Do not rely on its copies to be complete.
+            // The metadata on the surviving disk has diverged from the metadata in the bucket, so
+            // equal revision numbers need not mean the same state. A backup's revision then cannot
+            // show that the disk has all records from before the backup. So treat no local copy as
+            // complete.
             copies = SurvivingCopies {
                 partitions: copies.partitions,
                 ..SurvivingCopies::default()
@@ -172,10 +175,11 @@ impl QuorumRecovery {
         };
         let defaults = EffectiveConfig::default();
         let groups = own.groups_topic().and_then(|id| own.topic_by_id(id));
-        // A transaction's offsets can be committed before its markers reach the other partitions.
-        // If the coordinator's decision is then lost, the transaction's output on this disk is
-        // aborted. The decisions are in the groups topic, so output is safe only if the disk has
-        // all partitions of that topic.
+        // A group's offsets are safe only if its output survives, and output can be part of a
+        // transaction. A transaction's offsets can be committed before its markers reach the output
+        // partitions. If the coordinator's decision to commit is then lost, the output on this disk
+        // is aborted. The decisions are stored in the groups topic, so output is safe only if the
+        // disk has all partitions of that topic.
         let mut coordinators = groups.into_iter().flat_map(Topic::keyed_partitions);
         let has_decisions =
             coordinators.all(|(key, _)| self.local_copy(key) == LocalCopy::Complete);

@@ -12,7 +12,8 @@ pub struct PartitionReport {
     pub log_start_offset: u64,
     /// Offset after the last restored record. Later records never reached the tier.
     pub end_offset: u64,
-    /// Offset of the first new record. The offsets from `end_offset` to here become a gap.
+    /// Offset of the first new record. The offsets from `end_offset` up to this one are skipped,
+    /// because lost records may have had them.
     pub next_offset: u64,
     /// Number of segments in the tier.
     pub objects: u64,

@@ -61,10 +61,13 @@ impl RestorePlan {
         Ok(plan)
     }
 
-    /// Sets the margin, and the offsets in the partitions' reports at which writing continues.
+    /// Sets the margin: the number of extra offsets that each partition skips, so that new records
+    /// do not reuse the offsets of lost ones. Also updates `next_offset` in each partition's
+    /// report.
     pub fn set_margin(&mut self, margin: OffsetMargin) {
         self.margin = margin;
-        // The offsets do not depend on the new cluster's ids.
+        // This metadata serves only to compute each `next_offset`, which does not depend on the new
+        // cluster's ids. So use placeholder ids.
         let image = self.image(Cluster {
             id: ClusterId(Uuid::max()),
             first_storage: StorageId(Uuid::max()),
@@ -74,7 +77,7 @@ impl RestorePlan {
         }
     }
 
-    /// Returns the new cluster's metadata, without its tier heads.
+    /// Returns the new cluster's metadata. It does not reference the partitions' manifests yet.
     fn image(&self, cluster: Cluster) -> Image {
         let snapshot = self.scan.source.image.clone();
         let mut image = Image::restored(snapshot, cluster, self.scan.next_producer_id());

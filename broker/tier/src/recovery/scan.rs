@@ -22,7 +22,8 @@ const PRODUCER_ID_GAP: i64 = 1_000_000;
 
 #[derive(Clone, Copy)]
 pub struct ScanOptions<'a> {
-    /// The depth to which objects are verified. With `None`, only manifests and pages are read.
+    /// The depth to which objects are verified. With `None`, only the lists of objects (manifests
+    /// and their pages) are read.
     pub depth: Option<VerifyDepth>,
     /// Leaves out the records appended after this Unix time.
     pub until_ms: Option<i64>,
