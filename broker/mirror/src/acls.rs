@@ -172,7 +172,7 @@ fn to_rule(acl: &SourceAcl, default_namespace: &str) -> Result<Rule, String> {
     }
     // A Headwater source lists a prefix rule of its default namespace as `NAMESPACE/PREFIX`. In
     // this cluster, the default namespace also holds topics copied from the source's other
-    // namespaces. So the same rule could cover more topics here.
+    // namespaces. The same rule could therefore cover more topics here, so it is not copied.
     let is_default = |(namespace, _)| namespace == default_namespace;
     let is_qualified = rule.is_prefix && rule.name.split_once('/').is_some_and(is_default);
     if is_qualified || !rule.namespace.is_empty() {

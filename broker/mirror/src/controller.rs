@@ -3,7 +3,7 @@
 //!
 //! A former leader may keep running its controller for a moment. That is safe, because its outdated
 //! changes have no effect: each metadata command names the revision that it expects, and each
-//! offset commit carries a serial number that orders it.
+//! offset commit carries a number by which the group recognises and ignores an older commit.
 
 mod adoption;
 mod checkpoint;
@@ -47,8 +47,9 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
         }
         return;
     }
-    // The jobs have separate loops, so that none delays another. Adopting an existing topic can
-    // take hours, and a checkpoint waits for records to be copied.
+    // The jobs have separate loops, so that none delays another. Two of them can be slow: adoption
+    // compares an existing local topic with the source, which can take hours, and a checkpoint (a
+    // copy of the groups' offsets) waits for records to be copied.
     let discover = async {
         loop {
             record(Duty::Discovery, topics::discover(context).await);
@@ -130,7 +131,8 @@ async fn copy_acls(
     })
 }
 
-/// Finds producers that still write to the source of a promoted topic.
+/// Reports each promoted topic (one that is no longer mirrored, and is writable here) whose source
+/// has grown since the promotion. Producers are then still writing to the source.
 async fn check_promoted_ends(
     Context {
         host,

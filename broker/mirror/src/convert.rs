@@ -70,7 +70,9 @@ pub(crate) struct Converted {
     pub(crate) end: Offset,
     /// The reason why the rest of the response cannot be copied.
     pub(crate) error: Option<MirrorError>,
-    /// The number of offsets that fillers have covered so far.
+    /// The number of offsets in `batches` that have no record to copy, and are covered by fillers
+    /// (batches without records) instead. The conversion fails if it would exceed
+    /// `GAP_OFFSETS_MAX`.
     filled_count: u64,
 }
 

@@ -111,9 +111,10 @@ impl Fetcher<'_> {
                 assert!(was_busy, "a fetch has ended that never started");
                 self.state.lock().fetched_bytes += round.fetched_bytes;
                 if let Some(rate) = self.mirror.config.bytes_per_second_max {
-                    // Count this fetch's bytes from when the previous throttle ended, but from at
-                    // most one second ago. Counting from now would add each fetch's own duration to
-                    // the delay, and keep the rate below the limit.
+                    // A fetch uses up `bytes / rate` seconds of the rate limit. That time starts
+                    // when the previous fetch's time ended, but at most one second ago. Starting it
+                    // now would add each fetch's own duration to the delay, and keep the rate below
+                    // the limit.
                     let since_us = self
                         .throttled_until_us
                         .max(now_ms.saturating_sub(1_000) * 1_000);
@@ -124,7 +125,7 @@ impl Fetcher<'_> {
         }
     }
 
-    /// Adds a copy for each partition that this broker has started to lead.
+    /// Adds a `PartitionCopy` for each mirrored partition that this broker has started to lead.
     fn follow_image(&mut self) {
         let before = std::mem::replace(&mut self.image, self.host.image());
         for change in self.image.changed_topics(&before) {
@@ -152,7 +153,7 @@ impl Fetcher<'_> {
         }
     }
 
-    /// Hands each idle copy to its next task.
+    /// Starts the next task for each partition that no task is working on.
     fn dispatch(&mut self, now: Now) {
         let host = self.host;
         let source = self.source;

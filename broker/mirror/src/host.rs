@@ -51,8 +51,8 @@ pub trait Host: Send + Sync {
     /// [`MirrorError::Local`], the command may still take effect.
     async fn propose(&self, command: Command) -> Result<(), MirrorError>;
 
-    /// Returns a client with its own connections, which it opens on demand. If the mirror has pinned
-    /// a cluster id, each connection is checked against it.
+    /// Returns a client with its own connections, which it opens on demand. If the mirror has
+    /// stored its source's cluster id, each connection checks that the broker reports this id.
     fn connect(&self, mirror: &Mirror) -> Arc<dyn Source>;
 
     /// Returns `None` unless this broker leads the partition and serves readers.

@@ -7,8 +7,9 @@ pub const BATCH_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 /// Maximum decompressed size of a batch whose records must all be in memory at once. Copying can
 /// handle larger batches, because it streams them with a decompression window of this size.
 pub const DECODED_BYTES_MAX: usize = 2 * BATCH_BYTES_MAX;
-/// Largest gap in the source's offsets that a mirror fills. Such a gap needs 2,049 filler batches,
-/// and about half as many segments.
+/// A mirror keeps the source's offsets, so where the source has no records, it writes fillers
+/// (batches without records). This is the most offsets that it fills at once. That many offsets
+/// need 2,049 fillers, and about half as many segments.
 pub const GAP_OFFSETS_MAX: u64 = 1 << 42;
 
 /// Maximum size of a fetch response. With a round trip of 50 ms, it allows 160 MiB/s between two
@@ -30,12 +31,13 @@ pub const RETRY_MS_MAX: u64 = 8_000;
 /// If the source no longer has records that were already copied, the topic fails only after this
 /// long. The source may just have a new leader, whose high watermark still lags.
 pub const TRUNCATION_GRACE_MS: u64 = 60_000;
-/// How long a health finding reports that the source deleted records before they were copied.
+/// If the source deletes records before they were copied, the cluster's health report shows that
+/// for this long.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
 
-/// A checkpoint waits for records to be copied. If it has waited this long, and a partition that it
-/// waits for is not being copied, it fails. This is also the longest time between two checks during
-/// that wait.
+/// Before a checkpoint copies the groups' offsets, it waits for the records to be copied. After
+/// this long, the checkpoint fails if the copying of an awaited partition has stopped. This is also
+/// the longest time between two checks during that wait.
 pub const CHECKPOINT_IDLE_MS_MAX: u64 = 5_000;
 /// Least time between two updates of the checkpoint time in the metadata. Each change of the
 /// metadata is sent to every broker and to the bucket.
@@ -45,8 +47,8 @@ pub const OFFSET_REFRESH_MS: u64 = 60_000;
 /// Maximum memory for the group offsets of one checkpoint. It holds about 250,000 offsets that have
 /// no metadata string.
 pub const CHECKPOINT_BYTES_MAX: usize = 16 << 20;
-/// An existing topic that could not be adopted, because it differs from the source, is compared
-/// again after this long, or when it changes.
+/// A mirror can take over (adopt) an existing local topic whose records match the source. If they
+/// differ, the topic is compared again after this long, or when it changes.
 pub const ADOPTION_RETRY_MS: u64 = 3_600_000;
 /// A promotion waits at most this long for this cluster's leaders to stop appending copied records.
 pub const STOP_WAIT_MS_MAX: u64 = 30_000;
@@ -60,7 +62,8 @@ pub const CONCURRENT_COMMITS_MAX: usize = 32;
 /// Maximum number of keys that `verify` tracks in one pass over a compacted partition. Each takes
 /// about 80 bytes.
 pub const VERIFIED_KEYS_MAX: usize = 1 << 18;
-/// Maximum number of entries in a list of problems, blockers or ignored items.
+/// Maximum number of messages in a list of problems, of reasons that block a promotion, or of items
+/// that are not copied.
 pub const MESSAGES_MAX: usize = 100;
 /// Least time between a fetcher's requests for the source's leaders.
 pub const METADATA_INTERVAL_MS_MIN: u64 = 500;

@@ -175,8 +175,8 @@ pub(crate) fn is_in_doubt(link: &MirrorLink) -> bool {
     link.complete_time_ms == IN_DOUBT_TIME_MS
 }
 
-/// Marks a topic as possibly different from its source, so that every planned promotion verifies it
-/// first.
+/// Marks a topic as possibly different from its source. A planned promotion (the switch that makes
+/// the topic writable without losing data) then first compares all its records with the source.
 pub(crate) async fn mark_in_doubt(
     host: &dyn Host,
     mirror: &Mirror,

@@ -30,8 +30,8 @@ pub struct MirrorMetrics {
     /// the checks since the broker's start that were impossible, because the source had removed the
     /// record.
     pub unchecked_overlaps: u64,
-    /// The total lag of the unpromoted partitions that this broker leads. `None` if any of them is
-    /// stopped.
+    /// The total lag of the partitions that this broker leads and that are still mirrored (not
+    /// promoted). `None` if the copying of any of them has stopped.
     pub lag: Option<u64>,
     /// The number of unpromoted partitions that this broker leads and that are paused, failed or
     /// retrying.
@@ -139,7 +139,8 @@ impl Mirrors {
         }
     }
 
-    /// Returns at most one finding per mirror and reason. The quorum's leader reports the failed topics.
+    /// Returns the mirrors' problems for the health report, at most one per mirror and reason.
+    /// Topics whose mirroring has failed are reported only by the leader of the metadata quorum.
     pub fn findings(&self, host: &dyn Host) -> Vec<Finding> {
         let image = host.image();
         let mut findings = Vec::new();

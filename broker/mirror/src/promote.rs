@@ -160,7 +160,8 @@ impl Promotion {
         if !self.blockers.is_empty() {
             return Ok(());
         }
-        // Copy the settings first, because they decide which topics need a verification.
+        // Copy the source's topic settings first. The compaction settings decide which topics must
+        // be compared with the source in full.
         if !request.validate_only {
             topics::copy_settings(context, topics).await?;
         }
@@ -223,9 +224,9 @@ impl Promotion {
     /// Copies the groups' final offsets.
     ///
     /// A periodic checkpoint that began before the topics were paused may still commit older
-    /// offsets. It cannot overwrite the final ones: each commit carries the revision of its
-    /// metadata image as a serial, a lower serial never overwrites a higher one, and `image`
-    /// already has the pause.
+    /// offsets. It cannot overwrite the final offsets. Each commit carries the metadata revision
+    /// that its sender saw, and a commit with a lower revision never overwrites one with a higher
+    /// revision. `image` already includes the pause, so its revision is the higher one.
     async fn copy_last_offsets(
         &mut self,
         context: Context<'_>,

@@ -9,7 +9,7 @@ use headwater_record::{LeaderEpoch, Offset};
 pub struct BrokerReport {
     /// The requested partitions that the broker leads.
     pub partitions: Vec<PartitionReport>,
-    /// The messages of the broker's findings about the mirror.
+    /// The problems that the broker's health report shows for the mirror.
     pub problems: Vec<String>,
     /// Settings, ACLs and offsets that are not copied, and pending adoptions. Only the controller reports any.
     pub ignored: Vec<String>,
@@ -58,7 +58,8 @@ impl LeaderState {
 /// The progress of copying one partition, as the fetcher sees it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Progress {
-    /// Whether the overlap check has passed, and every fetch since then has succeeded.
+    /// Whether the last copied record has been checked against the source, and every fetch since
+    /// then has succeeded.
     pub is_copying: bool,
     /// The source's last known high watermark.
     pub source_end: Option<Offset>,

@@ -25,8 +25,8 @@ impl SharedState {
 
 #[derive(Default)]
 pub(crate) struct MirrorState {
-    /// The state of each partition. It is kept during a pause, so that a forced promotion can
-    /// report the last known lag.
+    /// The state of each partition. It is kept during a pause, because a promotion pauses its
+    /// topics first, and a forced promotion must still report their last known lag.
     pub(crate) partitions: BTreeMap<PartitionKey, PartitionState>,
     pub(crate) fetched_bytes: u64,
     pub(crate) unchecked_overlaps: u64,
@@ -125,9 +125,9 @@ impl MirrorState {
                 } else {
                     format!("cannot {action}: {error}")
                 };
-                // This run of the duty has failed, so drop the problems that earlier runs found.
-                // Keep those that report writes to the source of a promoted topic: they stay true
-                // even if the source is unreachable now.
+                // This run of the job has failed, so the problems that earlier runs found may be
+                // outdated. Drop them, except reports that producers still write to the source of a
+                // promoted topic: those stay true even if the source is unreachable now.
                 state
                     .notes
                     .problems
@@ -144,7 +144,8 @@ impl MirrorState {
         state.failing_since_ms = is_failing.then(|| state.failing_since_ms.unwrap_or(now_ms));
     }
 
-    /// Publishes a duty's list of ignored items early, while the duty is still running.
+    /// Publishes the list of items that a periodic job does not copy, without waiting for the job's
+    /// run to end.
     pub(crate) fn set_ignored(&mut self, duty: Duty, ignored: Vec<String>) {
         self.duties.entry(duty).or_default().notes.ignored = bounded(ignored);
     }

@@ -8,12 +8,12 @@ pub struct Timers {
     /// Interval at which settings, ACLs and the fetchers' view of the source are refreshed. At least
     /// `checkpoint_interval_ms`.
     pub sync_interval_ms: u64,
-    /// A health finding is raised if a checkpoint waits longer than this for records to be copied.
-    /// An open transaction delays a checkpoint, so this exceeds Kafka's default transaction timeout
-    /// of one minute.
+    /// Before a checkpoint copies the groups' offsets, it waits for the records to be copied. If
+    /// that takes longer than this, the health report shows a problem. An open transaction at the
+    /// source prolongs the wait, so this exceeds Kafka's default transaction timeout of one minute.
     pub checkpoint_wait_ms_max: u64,
-    /// An error is reported as a health finding only once it has lasted this long. The brief errors
-    /// during an election or a restart thus raise no finding.
+    /// An error appears in the health report only once it has lasted this long. So the brief errors
+    /// during an election or a restart do not appear.
     pub error_grace_ms: u64,
     /// A planned promotion requires that the source's end offsets stay unchanged for this long.
     pub quiet_ms: u64,

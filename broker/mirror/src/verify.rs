@@ -211,8 +211,9 @@ impl<'a> Comparison<'a> {
         Ok(result)
     }
 
-    /// Drops the keys that have a newer record after `end`. One side may already have compacted
-    /// their older records, so a difference means nothing.
+    /// Drops from `table` the keys that have a newer record after `end`. The source or the copy may
+    /// already have compacted away the older records of such a key, so a difference in those
+    /// records is no error.
     async fn remove_rewritten_keys(
         &self,
         end: Offset,

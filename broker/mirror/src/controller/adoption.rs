@@ -109,8 +109,8 @@ async fn adopt(
             "a local partition has no leader".to_owned(),
         ));
     }
-    // Do not take over a writable topic that is in use: one with records, or one that a promotion
-    // has made writable on purpose.
+    // Do not take over a writable topic that is in use. A topic is in use if it has records, or if
+    // it was mirrored before and a user has promoted it (made it writable) on purpose.
     if topic.link.is_some() || reports.values().any(|it| it.leader.log_end > Offset::ZERO) {
         let message = "a local topic of this name is in use; delete it, exclude it, or make it read-only to continue it";
         return Err(MirrorError::Mismatch(message.to_owned()));

@@ -133,8 +133,9 @@ impl Checkpoints {
     }
 }
 
-/// Whether the copy has the source's records up to `end`. A copy that has not passed its overlap
-/// check does not count, because it may have other records at these offsets.
+/// Whether the copy has the source's records up to `end`. The result is `false` until the copy's
+/// last record has been compared with the source (the overlap check), because the copy may have
+/// different records at these offsets.
 fn has_reached(leaders: &Leaders, key: &PartitionKey, end: Offset) -> bool {
     leaders
         .get(key)
@@ -201,8 +202,9 @@ async fn record(
     links::edit(host, mirror, topics, |topic, link| {
         link.phase = link.phase.after_checkpoint();
         let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
-        // A topic needs a verification if the source may have removed a tombstone before it was
-        // copied. Catching up does not bring that tombstone back. The need is derived from
+        // If the mirror fell behind for too long, the source may have removed a tombstone before it
+        // was copied, and catching up does not bring that tombstone back. Such a topic must be
+        // compared with its source in full. `needs_verification` recognises it by its old
         // `complete_time_ms`, so do not advance that time for such a topic.
         if links::delete_retention_ms(topic).is_some_and(is_old)
             && !links::needs_verification((topic, link), now_ms)

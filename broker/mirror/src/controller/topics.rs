@@ -101,8 +101,9 @@ async fn follow_partitions(
     (topic, link): Linked<'_>,
     source: &SourceTopic,
 ) -> Result<(), MirrorError> {
-    // Without topic ids, fewer partitions mean that the topic was recreated. With an unchanged id,
-    // they only mean that the responding broker's metadata lags.
+    // Kafka never removes partitions from a topic. So if the source has no topic ids, a lower
+    // partition count shows that the topic was recreated. If the topic has an unchanged id, a lower
+    // count only means that the responding broker's metadata lags.
     let has_shrunk = source.id.is_none() && source.leaders.len() < topic.partitions.len();
     if source.replaces(link.source_id) || has_shrunk {
         let state = LinkState::Failed("the topic was recreated at the source".to_owned());
@@ -202,7 +203,7 @@ pub(super) async fn update(
 ) -> Result<(), MirrorError> {
     let mut expected_revision = topic.revision;
     // The source has turned compaction off. The copy may have compacted records that the source
-    // still has, so it needs a verification.
+    // still has, so mark it to be compared with the source in full before a planned promotion.
     if topic.config.has_compacting_policy() && !config.has_compacting_policy() {
         links::mark_in_doubt(context.host, context.mirror, topic.id).await?;
         let image = context.host.image();

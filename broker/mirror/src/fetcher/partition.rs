@@ -28,15 +28,16 @@ pub(super) struct PartitionCopy {
     /// Whether the metadata marks the topic as in doubt, so that it must be verified against the
     /// source.
     pub(super) is_marked_in_doubt: bool,
-    /// Set if the overlap check was inconclusive: one side lacks the record to compare, possibly
-    /// because of compaction. Copying then waits until `is_marked_in_doubt` is set.
+    /// Set if the overlap check (the comparison of the last copied record with the source) was
+    /// inconclusive: only the source or only the copy has a record, possibly because of compaction.
+    /// Copying then waits until `is_marked_in_doubt` is set.
     pub(super) is_in_doubt: bool,
     pub(super) state: PartitionState,
     /// Set once the copy cannot continue. The fetcher then marks the topic as failed, with this
     /// cause.
     pub(super) failure: Option<String>,
-    /// The number of overlap checks that could not compare their record, because the source no
-    /// longer had it. The fetcher moves this count to the metrics.
+    /// How often the last copied record could not be compared with the source, because the source
+    /// no longer had it. The fetcher moves this count to the metrics.
     pub(super) unchecked_count: u64,
     /// Monotonic time at which the partition last received batches. The one that has waited longest
     /// is fetched first.
@@ -48,8 +49,8 @@ pub(super) struct PartitionCopy {
     appends: VecDeque<BoxFuture<'static, Result<(), Rejection>>>,
     /// The source's leader epoch in the last batch that was received.
     last_batch_epoch: Option<i32>,
-    /// The source's leader epoch that caused the last overlap check. Each new epoch causes one
-    /// check.
+    /// When the source has a new leader epoch, the last copied record is compared with the source
+    /// again, once per epoch. This is the last epoch that caused such a check.
     checked_epoch: Option<i32>,
     /// The source's log start, from the last response that passed all checks.
     source_start: Offset,
@@ -76,7 +77,8 @@ enum Phase {
     /// Not fetching. The copy starts again once the whole local log is committed.
     Stopped,
     Checking(Overlap),
-    /// The overlap check has passed on this connection.
+    /// The local log's last record has been checked against the source, over this connection to the
+    /// source.
     Copying {
         connection: u64,
     },
@@ -218,7 +220,7 @@ impl PartitionCopy {
         });
         let converted = Converted::response(batches, self.end);
         // The source has just served a fetch at the local log's end, so its log cannot start after
-        // that offset. Ignore a reported log start that does.
+        // that offset. If the response reports a later log start anyway, ignore it.
         if fetched.log_start <= self.end {
             self.source_start = fetched.log_start;
         }
@@ -267,9 +269,10 @@ impl PartitionCopy {
         match (overlap.conflict, overlap.one_sided_offset()) {
             (Some(offset), _) => self.fail(&diverged(offset)),
             _ if !overlap.is_complete() => {}
-            // If only one side has a record, compaction is the only harmless explanation. The
-            // source may have enabled compaction so recently that the setting is not copied yet. So
-            // fail only after a grace period.
+            // The source or the copy has a record that the other lacks. Only compaction explains
+            // that harmlessly, and this topic is not compacted. But the source may have enabled
+            // compaction so recently that the setting is not copied yet. So fail only after a grace
+            // period.
             (None, Some(offset)) if !self.is_compacted => self.suspect(now, diverged(offset)),
             (None, Some(_)) if !self.is_marked_in_doubt => {
                 self.is_in_doubt = true;
@@ -285,7 +288,8 @@ impl PartitionCopy {
     }
 
     /// Handles a fetch at an offset outside the source's log, which spans `offsets`. If the source
-    /// has deleted records that were not copied, returns the fillers for their offsets.
+    /// has deleted records that were not copied, returns fillers (batches without records) that
+    /// cover the offsets of those records.
     pub(super) fn on_out_of_range(
         &mut self,
         now: Now,
@@ -317,8 +321,9 @@ impl PartitionCopy {
 
     pub(super) fn append(&mut self, host: &dyn Host, converted: Converted, memory: &Memory) {
         let now = host.now();
-        // If the local leader epoch has changed, the log may no longer end with the records that
-        // the overlap check saw.
+        // Before copying began, the end of the local log was compared with the source. If the local
+        // leader epoch has changed since, the log may now end with other records. So stop; the copy
+        // will start again with a new comparison.
         if host
             .leader_state(self.key)
             .is_none_or(|log| log.leader_epoch != self.leader_epoch)

@@ -69,8 +69,8 @@ impl<'a> Checks<'a> {
         }
     }
 
-    /// Adds a blocker for each topic that is still written at the source, or is not completely
-    /// copied. It names the first such partition.
+    /// Blocks the promotion for each topic that producers still write to at the source, or that is
+    /// not completely copied. The message names the topic's first such partition.
     pub(super) fn check_ends(&mut self, earlier: Option<&Checks<'_>>, leaders: &Leaders) {
         for (topic, link) in self.topics {
             let blocker = of_topic(&self.ends, topic.id).find_map(|(key, end)| {
@@ -145,8 +145,9 @@ impl<'a> Checks<'a> {
         Ok(())
     }
 
-    /// Returns a warning for each topic whose log start differs from the source's. That happens
-    /// after an adoption, and while cleanup is paused.
+    /// Returns a warning for each topic whose log start differs from the source's. That happens if
+    /// the mirror took over an existing local topic, and while the deletion of old records is
+    /// paused in this cluster.
     pub(super) async fn differing_starts(
         &self,
         leaders: &Leaders,
@@ -169,8 +170,9 @@ impl<'a> Checks<'a> {
         Ok(self.topics.iter().filter_map(describe).collect())
     }
 
-    /// Compares records with the source. A topic that needs a verification is compared in full. In
-    /// other topics, a partition that is not being copied now has only its last record compared.
+    /// Compares records with the source. A topic for which `needs_verification` holds is compared
+    /// in full. For other topics, only the last record of each partition is compared, and only if
+    /// the partition is not being copied now: a running copy has already passed that check.
     pub(super) async fn check_records(&mut self, leaders: &Leaders) -> Result<(), MirrorError> {
         let host = self.context.host;
         for (topic, link) in self.topics {
