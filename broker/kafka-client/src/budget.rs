@@ -1,5 +1,6 @@
-//! Bounds the memory of one call's results, which can be far larger than the response. The response
-//! has each name once, whereas each offset or ACL in the results gets its own copy.
+//! Bounds the memory of one call's results, which can be far larger than the response. A response
+//! has each name, such as a topic's, only once. In the results, each offset or ACL gets its own
+//! copy of that name.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

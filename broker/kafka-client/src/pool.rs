@@ -28,9 +28,10 @@ use crate::limits::{
 pub(crate) enum Target {
     Any,
     Broker(NodeId),
-    /// The connections to a broker that carry only fetches. Whenever a fetch arrives on a different
-    /// connection, the mirror must compare its last copied record with the source again. Keeping
-    /// other requests off these connections makes that rare.
+    /// The connections to a broker that carry only fetches. Whenever a mirror's fetch uses a
+    /// different connection than its previous fetch, the mirror must compare its last copied record
+    /// with the source again. Other requests use separate connections, so that the fetches rarely
+    /// have to switch.
     Fetch(NodeId),
 }
 
@@ -113,7 +114,8 @@ impl Pool {
         broker_addresses(&self.metadata(brokers_request()).await?)
     }
 
-    /// Returns a connection, and whether it was idle. The broker may have closed an idle one.
+    /// Returns a connection, and whether it is a reused idle connection instead of a new one. The
+    /// broker may have closed a connection while it was idle.
     pub(crate) async fn acquire(&self, target: Target) -> Result<(Connection, bool), SourceError> {
         let idle = self
             .state
@@ -196,8 +198,8 @@ impl Pool {
             .map(|it| self.connect(config, it))
             .collect();
         let mut connection = first_ok(attempts).await.map_err(|errors| {
-            // This message appears in a health finding, whose text should not change between
-            // attempts that fail for the same reason. So sort the errors.
+            // This message appears in the cluster's health report. Sort the errors, so that the
+            // text stays the same while the attempts keep failing for the same reasons.
             let errors: BTreeSet<String> = errors.iter().map(ToString::to_string).collect();
             Unavailable(Vec::from_iter(errors.into_iter().take(3)).join("; "))
         })?;
@@ -259,8 +261,8 @@ fn is_current(brokers: &BTreeMap<NodeId, String>, target: Target, connection: &C
     }
 }
 
-/// Fails if the response lists no brokers. That happens on a broker that has just started, whose
-/// list of topics is incomplete too.
+/// Fails if the response lists no brokers. A broker that has just started can send such a response,
+/// and its list of topics is then incomplete too.
 fn broker_addresses(metadata: &MetadataResponse) -> Result<BTreeMap<NodeId, String>, SourceError> {
     let count = metadata.brokers.len();
     if !(1..=BROKERS_MAX).contains(&count) {

@@ -1,6 +1,6 @@
-//! The ACL APIs. An ACL maps to a rule without a namespace. A rule with a namespace is listed under
-//! the name that Kafka clients use, if that name matches exactly the same resources. Otherwise it
-//! is listed as `namespace/name`.
+//! The ACL APIs. An ACL maps to a rule without a namespace. Headwater's own rules can also name a
+//! namespace. Such a rule is listed with the resource name that Kafka clients use, if that name
+//! matches exactly the same resources. Otherwise the rule is listed as `namespace/name`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,9 +50,9 @@ impl Acl {
             (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
             (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
             (kind, namespace) => {
-                // Kafka clients can name only the groups and producers of the default namespace. If
-                // an allow rule covers those of another namespace, no Kafka name means the same, so
-                // the rule is listed as `namespace/name`.
+                // Kafka clients can name only the groups and producers of the default namespace. So
+                // no Kafka name can express an allow rule for the groups or producers of another
+                // namespace, and such a rule is listed as `namespace/name`.
                 let is_exact = kind == ResourceKind::Topic
                     || rule.is_deny
                     || ["", default_namespace].contains(&namespace);

@@ -1,8 +1,8 @@
 //! Decides when a stopping broker closes its listener and its connections.
 //!
-//! KafkaJS looks for a new coordinator only after it gets `NOT_COORDINATOR`. If the old one refuses
-//! connections, it retries until its consumer crashes. So a broker with such members stays
-//! reachable until each has had time to get that error.
+//! KafkaJS looks for a new coordinator only after it gets `NOT_COORDINATOR`. If the old coordinator
+//! refuses connections instead, KafkaJS retries until its consumer crashes. So a broker with
+//! KafkaJS group members stays reachable until each member has had time to get that error.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -15,8 +15,8 @@ use tokio::time::{Instant, sleep_until};
 use super::Caller;
 use super::software::Software;
 
-/// The longest expected time between two heartbeats. By default, KafkaJS has one due every 3 s, and
-/// sends it only after a fetch of up to 5 s.
+/// The longest expected time between two heartbeats. By default, KafkaJS sends a heartbeat every
+/// 3 s, but first finishes its current fetch, which can take 5 s.
 const HEARTBEAT_GAP_MAX: Duration = Duration::from_secs(9);
 
 /// Tracks how long a stopping broker must stay reachable for group members. All connections of a
@@ -45,8 +45,9 @@ impl Drain {
 }
 
 impl Caller {
-    /// Whether this client may be KafkaJS, which keeps its old coordinator until that rejects it. A
-    /// proxied client is safe, because it finds the new coordinator at the same address.
+    /// Whether this client may be KafkaJS, which keeps using a coordinator until that coordinator
+    /// responds with `NOT_COORDINATOR`. A client that connects through a proxy is not affected,
+    /// because it finds the new coordinator at the same address.
     fn may_keep_old_coordinator(&self) -> bool {
         self.software == Software::Unnamed && !self.is_proxy
     }

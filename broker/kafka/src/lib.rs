@@ -96,7 +96,7 @@ struct Caller {
     /// The partitions for which this connection was recently sent to a follower.
     redirects: Mutex<Redirects>,
     /// The producer and the transaction of this connection's last `AddPartitionsToTxn` or
-    /// `AddOffsetsToTxn` request.
+    /// `AddOffsetsToTxn` request. The `Serial` is the number that identifies the transaction.
     last_added: Mutex<Option<(Producer, Serial)>>,
     /// The transactional id of the last AddOffsetsToTxn. When the connection is next idle, the
     /// broker checks whether the transaction's offsets have reached the group's coordinator; see

@@ -50,8 +50,9 @@ impl Caller {
 
     /// Returns `None` if there is no such queue. Checks no permission.
     async fn queue_topics(&self, group: &GroupKey) -> Result<Option<Vec<TopicId>>, BrokerError> {
-        // Queues exist only from this feature level on. Below it, any queue request makes the
-        // broker try to raise the cluster's level, which a mere lookup must not do. So answer here.
+        // Queues exist only from this feature level on. At a lower level, any queue request makes
+        // the broker try to raise the cluster's level, and a mere lookup must not have that effect.
+        // So report "no such queue" without sending the request.
         if self.broker.image().feature_level() < RECOVERY_LEVEL {
             return Ok(None);
         }

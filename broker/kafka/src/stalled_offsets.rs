@@ -16,14 +16,15 @@ use tokio::time::{sleep, timeout};
 use super::Caller;
 use super::software::Software;
 
-/// Time between two checks for stalled offsets. librdkafka ignores a wake-up within one second of
-/// its last FindCoordinator request, so this is longer.
+/// Time between two checks for stalled offsets. The broker wakes librdkafka by closing a
+/// connection, but librdkafka ignores that within one second of its last `FindCoordinator` request.
+/// So this interval is longer than a second.
 const CHECK_INTERVAL: Duration = Duration::from_millis(1_200);
 /// Maximum number of checks for one transaction. Together they outlast the default transaction
 /// timeout of one minute.
 const CHECKS_MAX: u32 = 60;
-/// Longest wait for a failover during a lookup. It is short, because the lookup holds up the other
-/// requests of its connection.
+/// Longest time that a `FindCoordinator` request waits for the failover of a coordinator. It is
+/// short, because the request holds up the other requests on its connection.
 const FAILOVER_WAIT_MAX: Duration = Duration::from_secs(5);
 const FAILOVER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -52,9 +53,10 @@ impl Caller {
     /// Delays the `FindCoordinator` response for a transaction that is waiting to commit offsets.
     ///
     /// librdkafka looks for its group's new coordinator when a connection opens, but not within a
-    /// second of its last lookup. After the delay, its connection to the transaction's coordinator
-    /// opens late enough to have that effect. Closing this connection would work too, but could
-    /// leave librdkafka without any connection for the lookup.
+    /// second of its last lookup. After this response, librdkafka connects to the transaction's
+    /// coordinator. The delay makes that connection open more than a second later, so that it
+    /// triggers a new lookup. Closing this connection would work too, but could leave librdkafka
+    /// without any connection for the lookup.
     pub(super) async fn delay_coordinator_lookup(&self, name: &str) {
         let Some(id) = self.id_to_check(name) else {
             return;
@@ -105,8 +107,10 @@ impl Caller {
                 Ok(None) => break,
                 Ok(serial) if serial == previous => return true,
                 Ok(serial) => serial,
-                // A failover is in progress. If the producer were woken now, it would only find the
-                // old coordinator again. So restart the count of checks.
+                // The check failed, which happens while a coordinator fails over. The caller closes
+                // the connection to make librdkafka look up its coordinator, but a lookup now would
+                // only find the old one. So forget the previous result: two more checks in a row
+                // must find the offsets stalled.
                 Err(_) => None,
             };
         }

@@ -35,8 +35,10 @@ const FENCED_SINCE: i16 = 2;
 const COMMIT_ABORTABLE_SINCE: i16 = 4;
 /// The first version of `EndTxn` and `TxnOffsetCommit` that uses version 2 of the protocol.
 const PROTOCOL_2_SINCE: i16 = 5;
-/// Makes a producer of version 1 abort, and get a new epoch (KIP-360). That also restarts its
-/// sequence numbers. Clients treat a fencing error or an invalid state as fatal.
+/// The error for a producer that uses version 1 of the transaction protocol and must start afresh.
+/// It makes the producer abort its transaction, get a new epoch and restart its sequence numbers
+/// (KIP-360). A fencing error or an invalid state would not do, because clients treat those errors
+/// as fatal.
 const RENEW_EPOCH: ErrorCode = ErrorCode::UnknownProducerId;
 
 impl Caller {
@@ -46,11 +48,13 @@ impl Caller {
         self.broker.authorize_transaction(&self.principal, id, adds)
     }
 
-    /// Whether the error is a transaction's timeout that must not fence this client.
+    /// Whether `error` says that the transaction has timed out, and this client is allowed to
+    /// continue instead of being fenced.
     ///
-    /// By default, librdkafka gives up on a frozen broker just as its transaction times out. Kafka
-    /// checks timeouts only every 10 s, so it usually still accepts the client's next request.
-    /// Other clients are fenced as in Kafka, because Kafka Streams relies on that error.
+    /// With default settings, librdkafka stops waiting for an unresponsive broker at the moment
+    /// when its transaction times out. Kafka checks timeouts only every 10 s, so librdkafka's next
+    /// request usually still succeeds there, and Headwater is as lenient. Other clients are fenced
+    /// as in Kafka, because Kafka Streams relies on that error.
     fn outlives_timeout(&self, error: &BrokerError) -> bool {
         self.software == Software::Librdkafka
             && error.transaction_error() == Some(TransactionError::Aborted)
@@ -360,7 +364,9 @@ pub(super) async fn end(
             ..Default::default()
         }),
         Err(error) if error.transaction_error() == Some(TransactionError::StaleEnd) => None,
-        // The producer keeps its old epoch, so its next transaction gets `RENEW_EPOCH`.
+        // The client asks to abort a transaction that a timeout has already aborted, so report
+        // success. The producer keeps its old epoch, so its next transaction fails with
+        // `RENEW_EPOCH`, which makes it get a new epoch.
         Err(error) if !request.committed && caller.outlives_timeout(&error) => {
             Some(EndTxnResponse::default())
         }

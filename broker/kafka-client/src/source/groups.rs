@@ -200,8 +200,9 @@ fn consumer_topics(member: consumer_group_describe::Member) -> Vec<Str> {
     assigned.chain(member.subscribed_topic_names).collect()
 }
 
-/// Returns the topics in a member's subscription and assignment. Both are empty during a rebalance,
-/// and cannot be parsed for a protocol other than `consumer`.
+/// Returns the topics in a member's subscription and assignment. The result is empty during a
+/// rebalance, and if the group's protocol is not `consumer`, because those two fields are then
+/// empty or cannot be parsed.
 fn classic_topics(member: describe_groups::DescribedGroupMember) -> Vec<Str> {
     let subscription = ConsumerProtocolSubscription::read(member.member_metadata);
     let assignment = ConsumerProtocolAssignment::read(member.member_assignment);

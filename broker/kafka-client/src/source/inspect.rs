@@ -78,8 +78,9 @@ impl Inspector<'_> {
         for topic in response.results.into_iter().flat_map(|it| it.topics) {
             let sizes = sizes.entry(topic.name.to_string()).or_default();
             for replica in topic.partitions {
-                // A partition can appear more than once: through a single address, Headwater lists
-                // the replicas of all its brokers.
+                // A partition can appear more than once. If clients reach a Headwater cluster
+                // through a single address, the response lists the replicas of all brokers
+                // together.
                 let size = sizes
                     .entry(replica.partition_index.cast_unsigned())
                     .or_default();
@@ -91,8 +92,8 @@ impl Inspector<'_> {
         Ok(sizes)
     }
 
-    /// Returns, for each topic, the time since which its longest-idle open transaction has written
-    /// nothing. The time is `None` if the topic has no open transaction.
+    /// For each topic, finds the open transaction that has been idle longest, and returns the time
+    /// of that transaction's last write. The time is `None` if the topic has no open transaction.
     pub async fn open_transactions(
         self,
         leader: NodeId,

@@ -5,7 +5,8 @@ use headwater_record::{Batch, BatchHeader, Offset, headers};
 
 pub(super) enum Translated {
     Batches(Bytes),
-    /// The read had only fillers. This is the header of the last one.
+    /// The read returned only fillers (batches that cover offsets without records). This is the
+    /// header of the last filler.
     OnlyFillers(BatchHeader),
 }
 

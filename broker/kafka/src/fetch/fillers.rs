@@ -18,8 +18,8 @@ use super::batches::{Translated, translate};
 /// version 10, and loses its position on such a response.
 pub(super) const EMPTY_BATCH_ALONE_SINCE: i16 = 11;
 
-/// Maximum number of runs of fillers that a connection remembers between fetches; see
-/// [`FillerRuns`]. The fillers of a forgotten run are read again.
+/// Maximum number of runs (series of consecutive fillers) that a connection remembers between
+/// fetches; see [`FillerRuns`]. If a run is forgotten, the next fetch reads its fillers again.
 const RUNS_MAX: usize = 128;
 
 /// A partition of a request, with the offset that the client has sent.
@@ -29,8 +29,8 @@ pub(super) struct ReadStart {
     fetch_offset: i64,
 }
 
-/// Consecutive fillers: the log has nothing else from `fetch_offset` to the end of the filler
-/// `last`.
+/// A series of consecutive fillers (batches that cover offsets without records). It reaches from
+/// `fetch_offset` to the end of the filler `last`.
 #[derive(Clone, Copy)]
 struct Run {
     fetch_offset: i64,
@@ -170,8 +170,8 @@ impl FillerRuns {
         }
     }
 
-    /// Forgets the runs of fillers in excess of [`RUNS_MAX`]. It prefers to keep the unfinished
-    /// runs in the partitions of this request.
+    /// Forgets the runs of fillers in excess of [`RUNS_MAX`]. It prefers to keep a run if this
+    /// request reads its partition, and has not reached the end of the run yet.
     pub(super) fn shrink(&mut self, starts: &[Option<ReadStart>]) {
         if self.0.len() > RUNS_MAX {
             let requested: BTreeSet<_> = starts.iter().flatten().map(|it| it.key).collect();

@@ -287,7 +287,8 @@ fn partition_data(
         high_watermark,
         last_stable_offset: bounds.map_or(-1, |bounds| bounds.last_stable_offset.to_i64()),
         log_start_offset: bounds.map_or(-1, |bounds| bounds.log_start.to_i64()),
-        // The list is always empty, because the response omits aborted batches.
+        // Aborted batches are never sent to a `read_committed` consumer, so its list of aborted
+        // transactions is always empty.
         aborted_transactions: lists_aborted.then(Vec::new),
         preferred_read_replica: -1,
         records: Some(records),

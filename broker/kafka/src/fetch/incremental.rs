@@ -39,9 +39,10 @@ impl FetchSession {
         version: i16,
         request: &FetchRequest,
     ) -> Option<FetchSession> {
-        // A partition can end with fillers: batches that cover offsets without records. Older
-        // versions cannot be sent the empty batch that moves a consumer past them, and in a fetch
-        // session they might never get past. So those versions get no session.
+        // A partition can end with fillers: batches that cover offsets without records. An empty
+        // batch moves a consumer past the fillers, but clients with an older `Fetch` version cannot
+        // handle a response with only that batch. In a fetch session, such a client might stay
+        // before the fillers forever, so it gets no session.
         if version < EMPTY_BATCH_ALONE_SINCE
             || full::partition_count(request) < FETCH_SESSION_PARTITIONS_MIN
         {

@@ -136,8 +136,8 @@ pub(super) async fn apply(
         }
     }
     drop(image);
-    // As in Kafka, partitions without acknowledgements are listed only if some other partition has
-    // any.
+    // If the request has no acknowledgement to apply, the response omits the partitions that came
+    // without acknowledgements. Kafka does the same.
     if entries.is_empty() {
         return results;
     }
