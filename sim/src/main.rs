@@ -84,7 +84,8 @@ enum Mode {
 }
 
 impl Args {
-    /// Draws new seeds, unless the arguments name some.
+    /// Returns the range of seeds to run. It starts at a random seed, unless the arguments name the
+    /// seeds.
     fn range(&self) -> Range<u64> {
         let draw = || RandomState::new().hash_one(0) % NEW_SEEDS_END;
         let first = self.seed.or(self.first).unwrap_or_else(draw);

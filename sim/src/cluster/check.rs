@@ -50,8 +50,9 @@ pub(super) struct Checker {
     pub(super) amnesiac: Option<MachineId>,
     /// Images by the index of their last applied entry.
     images: BTreeMap<u64, Arc<Image>>,
-    /// Each broker's applied index and metadata image at its last comparison. Most steps of a
-    /// broker change neither, so the comparison can then be skipped.
+    /// Each broker's applied index and metadata image at the time when the checker last compared
+    /// that image. Most steps of a broker change neither value, and the checker then skips the
+    /// comparison.
     compared_images: BTreeMap<BrokerId, (u64, Arc<Image>)>,
     /// The highest committed index at each time.
     committed_at: BTreeMap<u64, u64>,

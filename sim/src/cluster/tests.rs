@@ -45,7 +45,8 @@ fn a_last_stable_offset_that_passes_an_uncommitted_marker_is_found() {
     assert!(failure.contains("has the last stable offset"), "{failure}");
 }
 
-/// Needs seeds in which a loss takes records of transactions, so it checks that some do.
+/// This test is meaningful only if some seed loses records of a transaction and then has to abort
+/// that transaction. The last assertion checks that at least one seed does.
 #[test]
 fn a_lost_abort_hides_no_later_transaction() {
     let has_orphan = (1..=20).any(|seed| {

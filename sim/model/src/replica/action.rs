@@ -106,8 +106,10 @@ pub(super) struct Executor {
     pub(super) transitions: Transitions,
     /// Whether an election may record a loss. Otherwise a recorded loss excuses nothing.
     pub(super) allows_loss: bool,
-    /// Whether a reservation is a proposal like any other. Otherwise the quorum applies it in the
-    /// step that requests it, and a leader with current metadata sees the result in that step too.
+    /// Before a leader appends, it must reserve the offsets in the metadata. If this is set, a
+    /// reservation is committed in a later step, like any other proposal. If not, the quorum
+    /// applies it in the step that requests it, and a leader with current metadata sees the result
+    /// in that step too.
     pub(super) defers_reservations: bool,
 }
 
@@ -170,7 +172,8 @@ impl Executor {
                 let (record, before) = (state.next_record, state.broker(id).clone());
                 self.step(state, id, Event::Append(record));
                 let after = state.broker(id).clone();
-                // The append of a leader with old metadata may be waiting for its reservation.
+                // A leader appends only after it has seen its reservation of offsets in the
+                // metadata. So if its metadata is outdated, the append may still be waiting.
                 let is_complete = after.records() != before.records() || self.is_current(state, id);
                 (after != before && (is_complete || self.defers_reservations)).then_some(())?;
                 state.next_record = RecordId(record.0 + 1);
@@ -308,7 +311,9 @@ impl Executor {
         state.delayed.retain(|(receiver, _)| *receiver != id);
         let view = self.transitions.view(&state.image, BrokerId(id));
         self.step(state, id, Event::Restart(crash, view));
-        // The registration of an only replica records a loss, whose extent the restart has now shown.
+        // If a partition's only replica may have lost writes, its registration records a loss in
+        // the metadata. The restart has now shown which records survived, so the checks can stop
+        // requiring the lost ones.
         if self.allows_loss && state.partition().loss_epoch > loss_epoch {
             state.accept_loss();
         }

@@ -69,7 +69,8 @@ pub(super) struct Settings {
     pub(super) has_tier: bool,
     /// Syncs wait for [`Event::Sync`]. Otherwise every event ends with a sync.
     pub(super) defers_syncs: bool,
-    /// A leader reserves at least this many offsets beyond those of its waiting append.
+    /// Before a leader appends, it must reserve the offsets in the metadata. It reserves at least
+    /// this many offsets more than the waiting append needs.
     pub(super) reserved_offsets_min: u64,
 }
 

@@ -55,7 +55,8 @@ pub(super) fn gaps_yield_no_record(state: &State) -> bool {
         .any(|records| records.iter().any(is_in_gap))
 }
 
-/// A deposed leader is exempt, because only its lease stops its reads.
+/// Checks only the leader of the current epoch. A deposed leader may not know of a later deletion,
+/// and keeps serving reads until its lease ends.
 pub(super) fn leader_serves_no_deleted_record(state: &State) -> bool {
     let epoch = Some(state.partition().leader_epoch);
     let leader = state
@@ -66,7 +67,8 @@ pub(super) fn leader_serves_no_deleted_record(state: &State) -> bool {
     start.is_none_or(|start| start >= state.history.ever_deleted_before)
 }
 
-/// Whether the properties hold without which a recovery is pointless.
+/// Whether the basic safety properties hold. If one of them is violated, there is no point in
+/// checking that the partition recovers.
 pub(super) fn is_safe(state: &State) -> bool {
     !state.has_panicked
         && leader_has_acknowledged_records(state)

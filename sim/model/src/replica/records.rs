@@ -40,8 +40,8 @@ impl RecordId {
     }
 }
 
-/// Records in the order of their offsets, followed by the unused slots. The offsets are narrow
-/// because every state holds several of these.
+/// Records in the order of their offsets, followed by the unused slots. An offset is stored as a
+/// `u16` to save memory, because every state of the search holds several `Records`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(super) struct Records([Option<(u16, RecordId)>; RECORDS_MAX]);
 

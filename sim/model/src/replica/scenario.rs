@@ -28,8 +28,8 @@ pub(super) struct Scenario {
     pub(super) defers_syncs: bool,
     /// See [`Executor::allows_loss`].
     pub(super) allows_loss: bool,
-    /// See [`Executor::defers_reservations`]. Leaders then also reserve as little as they can, so
-    /// that they reach their limits.
+    /// See [`Executor::defers_reservations`]. If this is set, leaders also reserve as few offsets
+    /// as possible, so that they use them up and must reserve again.
     pub(super) defers_reservations: bool,
     /// Leads to the initial state of the search.
     pub(super) setup: Vec<Setup>,

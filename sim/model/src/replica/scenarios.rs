@@ -67,7 +67,8 @@ fn has_recorded_loss(state: &State) -> bool {
     state.partition().loss_epoch.0 > 0
 }
 
-/// Whether a record has been acknowledged beyond a gap.
+/// Whether a record has been acknowledged beyond a gap (the offsets that a partition skips after a
+/// loss of records).
 fn has_continued_after_gap(state: &State) -> bool {
     let gap_end = state.bounds().gap_end();
     let mut acknowledged = state.history.acknowledged.iter();
@@ -378,8 +379,8 @@ pub(super) fn unclean(size: Size) -> Scenario {
     }
 }
 
-/// Broker 1 is elected although broker 2 has committed and uploaded another record at the offset of
-/// broker 1's uncommitted one.
+/// Broker 1 has an uncommitted record. Broker 2 has committed and uploaded a different record at
+/// the same offset. Broker 1 then wins an unclean election.
 pub(super) fn unclean_with_tier(size: Size) -> Scenario {
     Scenario {
         has_tier: true,
@@ -408,8 +409,9 @@ pub(super) fn unclean_with_tier(size: Size) -> Scenario {
     }
 }
 
-/// Broker 1 is elected although broker 2 has committed another record at the offset of broker 1's
-/// uncommitted one. Broker 2 has had to renew its reservation, and keeps running.
+/// Broker 1 has an uncommitted record, and broker 2 has committed a different record at the same
+/// offset. Broker 2 has also used up its reserved offsets and reserved more. Broker 1 then wins an
+/// unclean election, while broker 2 keeps running.
 pub(super) fn unclean_with_conflict(size: Size) -> Scenario {
     Scenario {
         allows_loss: true,
@@ -443,8 +445,8 @@ pub(super) fn unclean_with_conflict(size: Size) -> Scenario {
     }
 }
 
-/// Broker 2 is elected although it lacks a committed record. At any point of its recovery, it is
-/// fenced and the old leader is elected with a second loss.
+/// Broker 2 is elected although it lacks a committed record. At any point while broker 2 recovers
+/// from that loss, it is fenced, and the old leader wins a second unclean election.
 pub(super) fn unclean_twice(size: Size) -> Scenario {
     fn has_old_record(state: &State) -> bool {
         state.readable(1).get(Offset::ZERO).is_some()
@@ -479,7 +481,8 @@ pub(super) fn unclean_twice(size: Size) -> Scenario {
     }
 }
 
-/// With `replicated`, the only replica loses power, also while it recovers from an earlier power loss.
+/// The only replica loses power, possibly while it is still recovering from an earlier power loss.
+/// The durability is `replicated`, so acknowledged records may be unsynced and get lost.
 pub(super) fn only_replica(size: Size) -> Scenario {
     Scenario {
         durability: Durability::Replicated,

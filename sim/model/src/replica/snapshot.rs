@@ -88,8 +88,8 @@ impl Snapshot {
 }
 
 impl LogSnapshot {
-    /// Returns the end that the replica reports in an election. See `Partition::agreed_end`, which
-    /// needs the open log.
+    /// Returns the log end that the replica reports in an election. This repeats the logic of
+    /// `Partition::agreed_end`, which needs an open log and so cannot run on a snapshot.
     pub(super) fn candidate_end(&self, bounds: &OffsetBounds) -> LogEnd {
         if bounds.epochs.last().is_none() {
             return self.end;

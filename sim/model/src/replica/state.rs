@@ -39,9 +39,10 @@ pub(super) struct History {
     pub(super) deletable_before: Offset,
     /// The deletion of the records below this offset has succeeded.
     pub(super) deleted_before: Offset,
-    /// Like `committed`, but a loss withdraws nothing, and brokers count that have not seen a loss.
+    /// Like `committed`, with two differences. A loss of records removes no entry. And records are
+    /// added even from a broker that does not know of the latest loss yet.
     pub(super) ever_committed: Records,
-    /// Like `deleted_before`, but a loss does not lower it.
+    /// Like `deleted_before`, but an election that loses records does not lower this offset.
     pub(super) ever_deleted_before: Offset,
 }
 
@@ -98,7 +99,8 @@ impl State {
         })
     }
 
-    /// Returns the local records below the broker's high watermark, if it has seen the last loss.
+    /// Returns the local records below the broker's high watermark, or no records if the broker
+    /// does not know of the partition's latest loss of records yet.
     pub(super) fn readable(&self, id: u32) -> Records {
         if self.has_seen_loss(id) {
             self.broker(id).committed_records()

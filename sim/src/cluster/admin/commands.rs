@@ -31,7 +31,7 @@ macro_rules! command_kinds {
 
             /// Whether the simulated administrator leaves this command to others: the brokers, the
             /// workloads, or the code that repairs a cluster (`remedies.rs`). The coverage check
-            /// over many seeds requires each such command to have been proposed.
+            /// over many seeds requires that those others have proposed each such command.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }

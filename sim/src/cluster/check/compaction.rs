@@ -114,8 +114,9 @@ impl Simulation {
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
             // A replica that started from an empty log may have to discard its log and copy it
-            // again while it is still catching up. The cause is a new leader whose tombstone
-            // removal offset is higher than it was when the replica began to copy.
+            // again while it is still catching up. That happens if the tombstone removal offset
+            // (below which tombstones may be removed) is higher at a new leader than it was when
+            // the replica began to copy.
             let is_copying = history
                 .compaction
                 .tombstone_removal_offsets_when_empty

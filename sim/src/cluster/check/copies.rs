@@ -70,8 +70,8 @@ impl Simulation {
             return;
         }
         let missing = match &view {
-            // This log may hold records that an earlier election discarded. It cannot be compared,
-            // because its epochs are not those of the history.
+            // This log may hold records that an earlier election discarded. The history has dropped
+            // those records and their leader epochs, so it cannot be compared with this log.
             Some(view) if history.may_hold_lost_records(view) => None,
             Some(view) => history.first_missing(view, tier_end),
             None => history.last_guaranteed_batch(),

@@ -1,5 +1,6 @@
-//! The cases in which a check accepts what it otherwise rejects. Each is counted whenever it decides a
-//! check, so that one which hides too much stands out. `sim/README.md` describes them.
+//! An exemption is a case in which a check accepts behaviour that it normally rejects. The
+//! simulator counts each use of an exemption, so a high count reveals an exemption that is too
+//! broad. `sim/README.md` describes the exemptions.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -23,13 +24,14 @@ pub(in crate::cluster) enum Exemption {
 }
 
 thread_local! {
-    /// A run has its own thread, and many checks cannot borrow its counters.
+    /// The number of uses of each exemption. Many checks have no mutable access to the run's
+    /// counters, so these counts are thread-local. That works because each run has its own thread.
     static APPLIED: RefCell<BTreeMap<Exemption, u64>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 impl Exemption {
-    /// Returns `condition`, and counts the exemption if it holds. Call it only after the strict check
-    /// has failed.
+    /// Returns `condition`, and counts a use of the exemption if `condition` is true. Call this
+    /// only after the normal check has failed, so that only necessary uses are counted.
     pub(in crate::cluster) fn applies_if(self, condition: bool) -> bool {
         if condition {
             self.count();

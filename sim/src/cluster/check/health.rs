@@ -59,8 +59,9 @@ impl Simulation {
         let history = self.check.history(key);
         let end = match isolation {
             Isolation::Uncommitted => history.end,
-            // Require no progress from this consumer. After a loss of records or a gap in the
-            // history, it may be blocked by an open transaction that the history does not know.
+            // Require no progress from this consumer. If records may have been lost, or the history
+            // is incomplete, the log may have an open transaction that the history does not know.
+            // That transaction would block the consumer.
             Isolation::Committed if history.may_lose() || history.has_gap => Offset::ZERO,
             Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
         };

@@ -40,9 +40,10 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
-    /// The producers that have committed a batch since the last loss.
+    /// The producers that have committed a batch since the partition last lost records.
     producers_since_loss: BTreeSet<i64>,
-    /// Producers that a leader may not know, because it has reset its log after a loss.
+    /// The producers whose sequence numbers a leader may have forgotten. For example, after a loss
+    /// of records a leader may continue at the tier's end, and the tier stores no producer state.
     forgotten_producers: BTreeSet<i64>,
     /// Offsets whose acknowledgement has reached the producer.
     acknowledged: BTreeMap<BatchId, Offset>,
@@ -68,9 +69,12 @@ pub(in crate::cluster) struct History {
     /// Whether the only replica has restarted and may have lost unsynced records. The metadata does
     /// not record that loss.
     pub(super) may_have_unrecorded_loss: bool,
-    /// Whether the cluster has been below feature level 14 since the leader started.
+    /// Whether the cluster has been below feature level 14 since the leader started. Below that
+    /// level, the metadata does not record that a sole replica has lost unsynced records.
     pub(super) was_below_gaps_level: bool,
-    /// Whether a leader has continued from a log whose start the history does not reach.
+    /// Whether the history may be incomplete, because a new leader's log started at or beyond the
+    /// history's end. The history then continues from that log start, and does not know all earlier
+    /// records.
     pub(super) has_gap: bool,
     /// Whether the topic has ever had durability `replicated`.
     pub(super) has_unsynced_commits: bool,
@@ -102,7 +106,8 @@ pub(in crate::cluster) struct History {
     pub(super) highest_log_start: Offset,
     /// The epoch and log start of the last successful request to delete records.
     pub(super) deletion: (LeaderEpoch, Offset),
-    /// Whether the metadata must have recorded that request.
+    /// Whether the metadata must have recorded the request in `deletion`. A recorded deletion must
+    /// stay in effect even if a replica that missed it becomes the leader.
     pub(super) is_deletion_recorded: bool,
     pub(in crate::cluster) gaps: GapHistory,
     pub(in crate::cluster) compaction: CompactionHistory,
@@ -135,8 +140,9 @@ impl History {
         self.loss_epoch <= epoch && !self.is_abandoned
     }
 
-    /// Checks that the leader of `epoch` serves no record whose deletion has succeeded. A loss may
-    /// bring deleted records back only if it leaves no gap.
+    /// Checks that the leader of `epoch` serves no record whose deletion has succeeded. There is
+    /// one exception: if the metadata has not recorded the deletion, a later loss of records may
+    /// undo it.
     pub(super) fn check_deletion(&self, machine: MachineId, epoch: LeaderEpoch, start: Offset) {
         let (deleted_in, deleted_end) = self.deletion;
         let may_be_undone = !self.is_deletion_recorded && deleted_in < self.loss_epoch;
@@ -173,8 +179,8 @@ impl History {
             return assert!(is_same, "{machine} has committed another batch at {offset}");
         }
         // A new replica copies the leader's whole first segment, including records below the log
-        // start. If the history has a gap, such a batch may precede all that the history knows, and
-        // cannot be checked.
+        // start. If the history is incomplete, such a batch may precede all batches that the
+        // history knows, and then cannot be checked.
         let is_before_history = match self.batches.first_key_value() {
             Some((first, _)) => offset < *first,
             None => header.end_offset() <= self.end,

@@ -24,7 +24,8 @@ impl Simulation {
         if state.view.is_stale() && self.serving(id).is_some_and(|it| it.storage.has_failed()) {
             return;
         }
-        // Such a leader's log may still change, and nothing reads it.
+        // Skip a leader that is still recovering from a loss of records or from a disaster. Its log
+        // may still change, and nothing reads it yet.
         if state.is_recovering || !self.try_inherit_history(key, &state) {
             return;
         }
@@ -88,8 +89,9 @@ impl Simulation {
         self.observe_transactions(id, key, &state);
     }
 
-    /// Allows the only replica of a partition to lose the records that it had not synced. Below feature
-    /// level 14, the metadata does not record that.
+    /// A partition's only in-sync replica loses its unsynced records in a power cut. Below feature
+    /// level 14, the metadata does not record such a loss. This function detects the case, and
+    /// tells the checks to allow the loss.
     fn note_unrecorded_loss(&mut self, id: MachineId, key: PartitionKey, state: &PublishedState) {
         let Some(serving) = self.serving(id) else {
             return;

@@ -382,9 +382,10 @@ impl Simulation {
             .count_many("batches read from a follower", follower_batches as u64);
     }
 
-    /// Clears the consumers' tables, which may hold lost values. A consumer keeps only an offset and
-    /// cannot notice a loss. So it keeps its position, unless offsets from `reused_start` on are used
-    /// again.
+    /// Updates the consumers of a partition that has lost records. Their key-value tables may hold
+    /// lost values, so the tables are cleared. Positions normally stay, because new records get
+    /// offsets beyond the lost ones. If new records reuse the offsets from `reused_start` on, each
+    /// consumer beyond that offset moves back to it.
     pub(in crate::cluster) fn notify_consumers_of_loss(
         &mut self,
         key: PartitionKey,

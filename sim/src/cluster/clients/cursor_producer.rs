@@ -24,7 +24,8 @@ const RESPONSE_LOST_PER_MILLE: u64 = 250;
 
 pub(in crate::cluster) struct CursorProducer {
     source: BatchSource,
-    /// The topic and the cursor of the next request.
+    /// The topic of the next request, and the cursor (the client's opaque producer state) to send
+    /// with it.
     cursor: Option<(TopicName, Bytes)>,
     request: Option<PendingRequest>,
 }

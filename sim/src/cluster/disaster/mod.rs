@@ -41,16 +41,17 @@ pub(super) struct Disasters {
     pub(super) count: usize,
     /// The committed images since the last restore, oldest first.
     images: Vec<Arc<Image>>,
-    /// The old histories of the partitions whose first leader after a disaster has not started yet.
+    /// Each partition's history from before the last disaster. It waits here until the partition's
+    /// first leader in the new cluster has started.
     pending: BTreeMap<PartitionKey, Inheritance>,
     /// Committed batches that a disaster has lost. Batches that a setting or a command had already
     /// deleted do not count.
     pub(super) lost_batches: BTreeSet<BatchId>,
     /// The groups whose offsets an operator has moved back or deleted.
     pub(super) edited_groups: BTreeSet<GroupKey>,
-    /// The groups that the current recovery moves back.
+    /// The groups whose committed offsets the current quorum recovery lowers.
     rewound: offsets::Rewound,
-    /// The offsets to which the previous disaster has moved groups back.
+    /// The lowered offsets at which groups resumed after the previous disaster.
     resumed_offsets: offsets::Offsets,
     /// Retention and compaction are paused after a disaster. The operator resumes them at this
     /// time.

@@ -28,7 +28,8 @@ pub(super) fn flatten(groups: &[GroupOffsets]) -> Offsets {
     entries.collect()
 }
 
-/// The groups whose offsets a quorum recovery moves below those of their newest backup.
+/// The groups whose offsets a quorum recovery sets lower than the offsets in the groups' newest
+/// backup.
 #[derive(Default)]
 pub(super) struct Rewound {
     groups: BTreeSet<String>,

@@ -59,8 +59,8 @@ pub(super) struct GroupCheck {
     /// The sequence number at which the coordinator's log last lost records. The group's epochs may
     /// repeat after a loss, so earlier epochs cannot be compared with later ones.
     last_loss: Sequence,
-    /// The partitions in which a loss has removed all of the group's committed offsets. A member
-    /// may then start at the log end, and so skip records.
+    /// The partitions in which a loss of the coordinator's records has removed all of the group's
+    /// committed offsets. A member may then start at the log end, and so skip records.
     reset_partitions: BTreeSet<PartitionKey>,
 }
 

@@ -112,8 +112,9 @@ impl Simulation {
         let mut events = Vec::new();
         for (&offset, batch) in history.batches.range(from..) {
             let header = batch.header();
-            // A topic without a mirror gets a gap after a loss, even while it is read-only. Its
-            // offsets then no longer match the source's, as if a client had written to it.
+            // After a loss of records, a topic that is no longer mirrored skips a range of offsets
+            // (a gap), even while it is read-only. This batch fills such a gap. The topic's offsets
+            // no longer match the source's, so treat the topic as if a client had written to it.
             if !history.is_mirrored(batch) && history.gaps.is_filled_by(batch) {
                 facts.was_writable = true;
                 continue;
@@ -182,8 +183,9 @@ impl Simulation {
         self.check.counts.count("mirrors: moves of the log start");
     }
 
-    /// Checks the link update with which a planned promotion makes a topic writable. The source has
-    /// not changed since the promotion began, so the copy must match it.
+    /// A planned promotion makes a topic writable by updating the topic's link to its source. This
+    /// checks such an update. The source has not changed since the promotion began, so the copy
+    /// must match it.
     pub(super) fn check_planned_promotion(&mut self, update: &LinkUpdate) -> Option<()> {
         let LinkState::Promoted { ends } = &update.link.state else {
             return None;

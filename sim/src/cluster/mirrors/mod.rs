@@ -44,7 +44,7 @@ pub(super) struct MirrorWorld {
     operator: Operator,
     processes: BTreeMap<ProcessId, MirrorProcess>,
     tasks: BTreeMap<u64, MirrorTask>,
-    /// Every topic that was ever linked.
+    /// Every topic that was ever linked to a source topic by the mirror.
     topics: BTreeMap<TopicId, TopicFacts>,
     /// The link to the source that each topic's creation command contained. The checks may never
     /// see the link in the metadata, because one step can both create the topic and remove its

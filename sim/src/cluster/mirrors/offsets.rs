@@ -38,7 +38,8 @@ pub(super) struct OffsetFacts {
 
 impl OffsetFacts {
     /// After a failed promotion, the topic is mirrored again, and the mirror may change the job's
-    /// offsets in it. So forgets the offsets that were recorded as final.
+    /// offsets in it. So this function forgets the job's offsets that were recorded at that
+    /// promotion.
     pub(super) fn on_mirroring(&mut self, topic: TopicId) {
         self.finals.retain(|(_, key), _| key.topic != topic.0);
     }

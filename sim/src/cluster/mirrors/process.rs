@@ -136,8 +136,9 @@ impl Simulation {
     }
 
     /// Submits the batches of a stalled task at `deadline_ms`, or as soon as their topic is
-    /// promoted. Only a batch that arrives right after the promotion tests the race between the
-    /// two. Once clients have appended records, the batch would be rejected for its offset anyway.
+    /// promoted. Only a batch that arrives right after the promotion tests the race between an
+    /// append and a promotion. Once clients have appended records, the batch would be rejected for
+    /// its offset anyway.
     fn submit_by(&mut self, host: SimHost, deadline_ms: u64) -> Option<()> {
         let id = self
             .is_running(host.process)

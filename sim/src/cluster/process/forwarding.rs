@@ -305,8 +305,9 @@ impl Simulation {
             .count("ticks at which forwarded batches wait for memory");
         let disturbed = self.machines.iter().map(|it| it.faults.disturbed_until_ms);
         let is_excused = since_ms < disturbed.max()? + FAULT_EFFECT_MS;
-        // A transactional batch holds its memory until this broker's call to its coordinator ends. If
-        // the network has lost or delayed such a call, the deadline starts only after that.
+        // A transactional batch holds its memory until this broker's call to the transaction's
+        // coordinator ends. If the network has lost or delayed such a call, other batches must wait
+        // for that memory. So measure their wait only from the time by which the call has ended.
         let unblocked_ms = self.check.calls_disturbed_until_ms.get(&id);
         let is_in_time = |from_ms: &u64| self.now_ms < from_ms + MEMORY_WAIT_MS_MAX;
         assert!(

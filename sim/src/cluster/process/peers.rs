@@ -200,7 +200,7 @@ mod tests {
         let id = MachineId(1);
         let registered = simulation.serving(id).unwrap().registration;
 
-        // Pretend that no round of the discovery has seen a leader.
+        // Make the broker forget the quorum's leader, as if its peer discovery had never found one.
         simulation.metadata(id).unwrap().status.leader = None;
         simulation.start_discovery(id);
         let identity = &mut simulation.process(id).unwrap().identity;

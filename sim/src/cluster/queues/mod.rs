@@ -175,7 +175,7 @@ impl Simulation {
     }
 
     /// Declares the queue again. That is needed because its topics may have been recreated, or its
-    /// coordinator may have lost the queue's records.
+    /// coordinator may have lost the queue's stored state.
     fn operate_queue(&mut self, index: usize) {
         let delay_ms = self.rng.within(100, 700);
         self.after_queue_event(delay_ms, QueueEvent::Operate(index));

@@ -18,7 +18,8 @@ impl Scenario {
         if rng.below(2) == 0 {
             self.actions.push(Action::DeleteRecords);
         }
-        // A slow copy is still running when the next loss occurs.
+        // In half of the runs, move replicas at a low rate, so that a move is still copying records
+        // when the next loss occurs.
         if rng.below(2) == 0 {
             self.actions
                 .push(Action::Command(CommandKind::ReassignPartitions));
@@ -36,8 +37,8 @@ impl Scenario {
         self
     }
 
-    /// Cuts the power of single machines and of all machines. No topic syncs before it
-    /// acknowledges, so most of these cuts lose records.
+    /// Cuts the power of single machines and of all machines. In this scenario, all topics
+    /// acknowledge records before syncing them, so most of these cuts lose records.
     fn with_power_cuts(self, rng: &mut Rng) -> Scenario {
         let mut faults = vec![Fault::Isolation, Fault::Kill, Fault::CrashBetweenSyncs];
         faults.retain(|_| rng.below(2) == 0);

@@ -8,7 +8,8 @@ use crate::rng::Rng;
 /// Each multiple of this number has no faults of brokers, messages or the tier. It is odd, so half of
 /// these seeds have a tier.
 const HEALTHY_SEED_INTERVAL: u64 = 9;
-/// One in this many seeds has [`Scenario::with_losses`].
+/// One in this many seeds uses [`Scenario::with_losses`], in which elections lose committed
+/// records.
 const LOSS_SEED_INTERVAL: u64 = 7;
 
 /// Chances are per mille.

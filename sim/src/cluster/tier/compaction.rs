@@ -11,8 +11,9 @@ use crate::cluster::check::records_of;
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
-    /// Tells the checks which records compaction may have removed from the tier. The limits come
-    /// from `head`, which points to the partition's new manifest.
+    /// Tells the checks which records compaction may have removed from the tier. `head` is the
+    /// metadata entry that points to the partition's new manifest. It says up to which offsets
+    /// compaction has run.
     pub(super) fn allow_tier_compaction(&mut self, key: PartitionKey, head: Head) {
         if head.first_dirty_offset == Offset::ZERO {
             return;

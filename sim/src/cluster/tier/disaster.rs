@@ -65,8 +65,8 @@ impl Simulation {
             .on_rebuild(&world.bucket, self.cluster.0, heads, is_held);
     }
 
-    /// Checks that the objects in a partition's first manifest after a disaster hold the records
-    /// that it has inherited from the old cluster.
+    /// After a disaster, a partition takes over records from the old cluster. This checks that the
+    /// objects in the partition's first manifest hold those records.
     pub(in crate::cluster) fn check_inherited_objects(&mut self, key: PartitionKey, head: Head) {
         self.allow_tier_compaction(key, head);
         let (world, history) = self.tier_and_history(key);

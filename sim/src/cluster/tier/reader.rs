@@ -100,8 +100,8 @@ impl Simulation {
                 let (world, history) = simulation.tier_and_history(key);
                 match &result {
                     // `limit` can be at or below `from`, and the read must then be empty. Normally
-                    // the tier holds only finished transactions, but after a loss of records one
-                    // can be open below the tier's end.
+                    // the tier holds only finished transactions, but after a loss of records a
+                    // transaction can be open below the tier's end.
                     Ok(slice) if limit <= from => {
                         assert!(slice.bytes.is_empty(), "{request:?} exceeds {limit}")
                     }

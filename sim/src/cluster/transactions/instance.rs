@@ -71,7 +71,9 @@ pub(super) struct Instance {
     /// Number of times that the current step was sent.
     sent_count: u64,
     is_waiting: bool,
-    /// The coordinator's broker, and the serial of the last `AddPartitions` on that connection.
+    /// The broker of the coordinator to which the instance is connected, and the transaction's
+    /// serial number from the last `AddPartitions` on that connection. Serial numbers order a
+    /// producer's transactions.
     connection: Option<(MachineId, Option<Serial>)>,
     pub(super) paused_until_ms: u64,
     /// Whether it has committed since the faults ended.

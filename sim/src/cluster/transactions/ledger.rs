@@ -35,8 +35,7 @@ pub(super) struct Transaction {
     pub(super) copied: Option<Range<Offset>>,
     /// The serial under which the group holds its offset.
     pub(super) offsets_serial: Option<Serial>,
-    /// Locates the records, in the group coordinator's log, that store this transaction's offset
-    /// commit.
+    /// The place in the group coordinator's log where this transaction's offset commit is stored.
     offset_records: Option<CoordinatorRecords>,
     /// Whether the producer has asked for a commit. All its batches are then acknowledged.
     pub(super) may_commit: bool,
@@ -55,7 +54,7 @@ pub(in crate::cluster) struct CoordinatorRecords {
 }
 
 /// The outcome that a coordinator decided for a transaction, taken from the first marker that it
-/// sent with the transaction's serial number.
+/// sent for that transaction. A marker names its transaction by a serial number.
 #[derive(Clone, Copy)]
 struct SentDecision {
     outcome: TransactionOutcome,
@@ -266,9 +265,10 @@ impl Simulation {
 
     /// Whether a batch has become part of its producer's previous transaction. That happens on a
     /// deposed leader that has missed the previous transaction's marker. It still sees that
-    /// transaction as open, and adds the next batch of the same producer epoch to it. The two
-    /// transactions cannot be told apart if both the marker and the coordinator's receipt for it
-    /// are lost.
+    /// transaction as open, and adds the next batch of the same producer epoch to it. The
+    /// coordinator normally keeps a receipt (a note of the marker's position) that separates the
+    /// two transactions. If both the marker and its receipt are lost, the transactions cannot be
+    /// told apart.
     fn has_joined_predecessor(
         &mut self,
         key: PartitionKey,
@@ -297,8 +297,9 @@ impl Simulation {
                 .counts
                 .count("transactions: batches that have lost their marker");
             // A batch below the log start may get any outcome, because no reader sees it. The
-            // leader also cannot detect a wrong outcome: the coordinator keeps a receipt for each
-            // marker, but the leader no longer has the batch to compare with that receipt.
+            // leader also cannot detect a wrong outcome: it would have to compare the batch with
+            // the coordinator's receipt (a note of the lost marker's position), but it no longer
+            // has the batch.
             let is_deleted = self.check.history(key).is_deleted(batch);
             if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;
@@ -376,7 +377,8 @@ impl Simulation {
                 || self.may_have_lost_decision(number)
                 || self.may_have_lost_offset(number)
             {
-                // This transaction is exempt, so the next commit may repeat or skip its input.
+                // The outcome of this transaction is unknown, so the checks allow the next commit
+                // to repeat or skip this transaction's input.
                 self.check
                     .counts
                     .count("transactions: exempt from the check of copies");

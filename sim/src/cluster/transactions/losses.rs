@@ -1,7 +1,10 @@
-//! Checks that a transaction does not commit once its coordinator knows of a participant's loss.
+//! Checks that a transaction does not commit once its coordinator knows that a participant has lost
+//! records. A participant is a partition to which the transaction writes records or offsets.
 //!
-//! A participant is added before it acknowledges a write. A loss that is recorded after that
-//! acknowledgement is therefore news to the coordinator, however stale its metadata was.
+//! A partition's loss epoch is the leader epoch in which it last lost committed records. The
+//! coordinator notes that epoch when it adds the participant, which happens before the participant
+//! acknowledges a write. A loss after the acknowledgement therefore has a higher epoch than the
+//! noted one, even if the coordinator's metadata was stale.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,14 +16,21 @@ use headwater_record::LeaderEpoch;
 use super::rpc::{Requester, Target};
 use crate::cluster::simulation::Simulation;
 
-/// Transactions are identified by their number in the ledger.
+/// Works out which transactions must abort because a participant has lost records. The maps are
+/// keyed by the transaction's number in the checker's list of transactions (`ledger.rs`).
 #[derive(Default)]
 pub(super) struct KnownLosses {
-    /// The participants of each transaction, with their loss epochs at their first acknowledgement.
+    /// For each transaction, the participants that have acknowledged a write. Each participant maps
+    /// to the loss epoch (the leader epoch of its last loss of records) that it had when it first
+    /// acknowledged a write of that transaction.
     acknowledged: BTreeMap<usize, BTreeMap<Participant, LeaderEpoch>>,
-    /// For each transaction, whether all its commits reached a broker that knew of a loss.
+    /// Whether each transaction must abort. A producer may send its commit request several times.
+    /// The value is true if every such request reached a broker whose metadata already showed that
+    /// a participant had lost records since its first acknowledgement.
     must_abort: BTreeMap<usize, bool>,
-    /// The producer ids and epochs that have added a participant below feature level 14.
+    /// Below feature level 14, a coordinator does not note a participant's loss epoch, so it cannot
+    /// detect a later loss of records. This set has the id and epoch of each producer that added a
+    /// participant at such a level. The check skips their transactions.
     unchecked: BTreeSet<(i64, i16)>,
 }
 
@@ -30,7 +40,7 @@ impl KnownLosses {
             && !self.unchecked.contains(&(producer.id, producer.epoch))
     }
 
-    /// Observes a request that arrives at its server, whose metadata is `image`.
+    /// Observes a request as it arrives at a broker. `image` is that broker's view of the metadata.
     pub(super) fn on_request(&mut self, image: &Image, target: &Target, requester: &Requester) {
         let Target::Coordinator(_, request) = target else {
             return;
@@ -66,7 +76,8 @@ fn loss_epoch(image: &Image, participant: Participant) -> LeaderEpoch {
 }
 
 impl Simulation {
-    /// Notes that a participant has acknowledged a write of an instance's current transaction.
+    /// Notes that `participant` has acknowledged a write in the current transaction of the producer
+    /// instance `index`.
     pub(super) fn on_participant_acknowledged(&mut self, index: usize, participant: Participant) {
         let number = self.transactions.instances[index].transaction;
         let number = number.expect("a transaction is open");

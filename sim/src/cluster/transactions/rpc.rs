@@ -266,9 +266,10 @@ impl Simulation {
         requester: Requester,
         outcome: Option<Outcome>,
     ) {
-        // A leader may skip a marker, and that result counts only if the leader's epoch is still
-        // current. A real broker asks the quorum for the current epoch. The simulator reads it from
-        // the committed metadata.
+        // The leader of a read-only partition may report success without writing the marker. No
+        // follower then confirms that it still leads, so the result counts only if its epoch is
+        // still current. A real broker asks the quorum for the current epoch. The simulator reads
+        // the epoch from the committed metadata.
         let epoch = self.check.image.partition(key).map(|it| it.leader_epoch);
         let result = match outcome {
             Some(Outcome::Marked {

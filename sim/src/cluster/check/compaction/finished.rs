@@ -87,9 +87,9 @@ impl Simulation {
             let mut records = self.audit_replica(id, key, &state);
             let history = self.check.history(key);
             let mut table = history.table_of(records.iter().filter(|it| it.offset >= start));
-            // Ignore the keys that a loss of records affects. After an unclean election, the leader
-            // may lack old values because compaction removed them in favour of records that are now
-            // lost. Other replicas may still have those values.
+            // Compaction may have removed a key's old value in favour of a newer record, which an
+            // unclean election then lost. The leader now lacks the old value, while other replicas
+            // may still have it. So ignore such keys.
             table.retain(|_, offset| !history.compaction.is_affected_by_loss(*offset));
             let expected = first_table.get_or_insert_with(|| table.clone());
             assert_eq!(table, *expected, "{id} has another table of {key:?}");

@@ -26,18 +26,21 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) tier_tombstone_removal_offset: Offset,
     /// Below this offset, records may have been removed in favour of others that were then lost.
     pub(in crate::cluster) loss_end: Offset,
-    /// Offsets of the values below `loss_end` whose keys had no newer record among the lost ones.
-    /// The loss does not affect these values, so compaction must keep them.
+    /// Below `loss_end`, compaction may have removed a value in favour of a newer record that was
+    /// then lost. This set has the offsets of the values for which no lost record had the same key.
+    /// Compaction must have kept these values.
     unaffected: BTreeSet<Offset>,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
-    /// The tombstone removal offset at the time when one of `former_replicas` last became the
-    /// leader. Such a leader may still have values whose tombstones are gone, and other replicas
-    /// may copy them. So deleted values may exist below this offset.
+    /// Deleted values may still exist below this offset. One of `former_replicas` may keep a value
+    /// after the other replicas have removed both the value and its tombstone. If that broker
+    /// becomes the leader, the other replicas may copy the value. So this field is then set to the
+    /// offset below which tombstones may have been removed.
     pub(in crate::cluster) unerased_end: Offset,
     /// The latest epoch whose leader was observed.
     pub(in crate::cluster) leader_epoch: LeaderEpoch,
-    /// The tombstone removal offset at the last time that each machine's log was empty.
+    /// For each machine, the tombstone removal offset (below which compaction may remove
+    /// tombstones) at the last time that the machine's log was empty.
     pub(in crate::cluster) tombstone_removal_offsets_when_empty: BTreeMap<MachineId, Offset>,
     latest: BTreeMap<Bytes, Offset>,
     /// The records that no later one replaces. A tombstone has its key.
@@ -192,8 +195,8 @@ impl History {
         });
         let compaction = &self.compaction;
         // Compaction normally changes only batches below the first dirty offset. But in the tier it
-        // rewrites whole objects. So beyond that offset, it may also merge fillers and apply
-        // transaction outcomes to batches.
+        // rewrites whole objects. So beyond that offset, it may also merge fillers (batches that
+        // stand for removed offsets) and apply transaction outcomes to batches.
         let is_covered = offsets.start < compaction.first_dirty_offset
             || (compaction.first_dirty_offset > Offset::ZERO
                 && (filler.is_some() || known.is_some_and(|it| it.header().needs_marker())));
@@ -203,8 +206,8 @@ impl History {
         if !header.is_filler() && !header.needs_marker() {
             known.map_or(Ok(()), |it| self.check_committed(it))?;
         }
-        // Compaction must keep the log's last record and the markers after it, even if the
-        // tombstone removal offset is higher.
+        // Compaction must keep the log's last record and the markers after it, even if they are
+        // below the tombstone removal offset, where tombstones and markers may normally be removed.
         let tombstone_removal_offset = compaction
             .disk_tombstone_removal_offset
             .max(compaction.tier_tombstone_removal_offset)

@@ -8,18 +8,20 @@ use headwater_record::{Batch, Offset};
 
 use super::History;
 
-/// The records that one election has discarded. Later records reuse their offsets.
+/// The committed records that one election has discarded, because the new leader lacked them.
 pub(in crate::cluster) struct Loss {
     pub(in crate::cluster) offsets: Range<Offset>,
-    /// For a coordinator's log, the first record whose effect on the state may be lost. It can
-    /// precede `offsets`: the elected follower may have deleted old records like its leader,
-    /// without having the rewrite of the state that replaces them.
+    /// For a coordinator's log, the first record whose effect on the coordinator's state may be
+    /// lost. It can precede `offsets`. A coordinator periodically rewrites its state into its log,
+    /// and then deletes the older records. The elected follower may have deleted those records
+    /// before it received the whole rewrite.
     pub(in crate::cluster) state_start: Offset,
     pub(in crate::cluster) batches: Vec<Batch>,
 }
 
 impl History {
-    /// Notes that an operator has requested an unclean election. It excuses one loss.
+    /// Notes that an operator has requested an unclean election. The checks then allow the
+    /// partition to lose committed records once.
     pub(in crate::cluster) fn accept_loss(&mut self) {
         self.accepted_loss_count += 1;
     }
@@ -43,8 +45,8 @@ impl History {
         self.losses.iter().flat_map(|loss| &loss.batches)
     }
 
-    /// Whether a log may still hold records that an election has discarded. That is so if the log
-    /// extends into the lost offsets, and all its records were written before the last loss.
+    /// Whether the log `view` may still hold records that an election has discarded. It may if the
+    /// log extends into the lost offsets, and all its records were written before the last loss.
     pub(in crate::cluster) fn may_hold_lost_records(&self, view: &LogView) -> bool {
         view.last_epoch() < Some(self.loss_epoch)
             && self

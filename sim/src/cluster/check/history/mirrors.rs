@@ -1,5 +1,6 @@
-//! Tracks the batches that a mirror appends. Unlike produced batches, they can be fillers or have
-//! gaps in their offsets, even if the topic was never compacted locally.
+//! Tracks the batches that a mirror appends. A mirror keeps the source's offsets. So even if the
+//! topic was never compacted locally, a mirrored batch can skip offsets, or be a filler (a batch
+//! that stands for offsets without records).
 
 use headwater_record::{Batch, Offset};
 
@@ -17,8 +18,9 @@ impl History {
             .contains(&(batch.header().base_offset, batch.header().crc))
     }
 
-    /// Returns the filler that covers `offset`, if any. Unlike other batches, a filler can be
-    /// split, so `offset` need not be its base offset.
+    /// Returns the filler (a batch that stands for offsets without records) that covers `offset`,
+    /// if any. Unlike other batches, a filler can be split, so `offset` need not be its base
+    /// offset.
     pub(super) fn filler_at(&self, offset: Offset) -> Option<&Batch> {
         let (_, batch) = self.batches.range(..=offset).next_back()?;
         Some(batch).filter(|it| it.header().is_filler() && offset < it.header().end_offset())

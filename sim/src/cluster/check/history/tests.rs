@@ -37,7 +37,8 @@ fn history_destroyed_at(offset: u64) -> History {
     history
 }
 
-/// Commits a batch that [`PRODUCER`] has sent as its oldest unacknowledged one.
+/// Commits a batch from [`PRODUCER`]. The history is told that this is the producer's oldest
+/// unacknowledged batch, so the producer has no earlier batch to resend.
 fn resume(history: &mut History, sequence: i32) {
     let batch = batch(history.end.get(), PRODUCER, sequence);
     history.allow_resume(&batch);

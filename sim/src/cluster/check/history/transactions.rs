@@ -125,8 +125,9 @@ impl History {
         }
     }
 
-    /// Keeps the outcomes of the transactions below `tier_end`. An upload applies the outcomes to
-    /// its batches, so they survive the loss of their markers.
+    /// Remembers the outcomes of the transactions below `tier_end`. An upload applies each
+    /// transaction's outcome to the uploaded batches, so the outcome holds even if the log later
+    /// loses the transaction's marker.
     pub(in crate::cluster) fn keep_tiered_outcomes(&mut self, tier_end: Offset) {
         let outcomes = self.transactions.outcomes.range(..tier_end);
         self.tiered_outcomes.extend(outcomes);

@@ -1,6 +1,7 @@
 //! A client of `Poll`, with the production code that a broker runs for each of its calls.
 //!
-//! Responses are lost, and old requests arrive again while the client processes newer records.
+//! The simulator drops some responses, and sends old requests again while the client processes
+//! newer records.
 
 use bytes::Bytes;
 use headwater_core::group::poll::{PollCall, PollCursor, PollStep, Start};
@@ -23,7 +24,8 @@ struct Call {
     /// call.
     is_obsolete: bool,
     timeout_ms: u64,
-    /// The sequence number of the coordinator's response from which the cursor got its partitions.
+    /// The call's cursor lists the member's partitions. This is the sequence number of the
+    /// coordinator's response that assigned those partitions.
     assigned: Sequence,
 }
 

@@ -117,7 +117,7 @@ impl SourceLog {
             .extend(records.into_iter().map(|it| (it.offset, it.record)));
     }
 
-    /// Writes a marker, also if the producer has no open transaction.
+    /// Writes a marker, even if the producer has no open transaction.
     pub(super) fn end_transaction(
         &mut self,
         producer_id: i64,

@@ -12,8 +12,8 @@ use super::order::{Arrival, Context, Stamp};
 pub(super) struct Delivery {
     pub(super) holder: Holder,
     pub(super) count: u32,
-    /// The leader epoch of the record's batch. After a loss, an offset is reused for another
-    /// record, and the epoch tells the two apart.
+    /// The leader epoch of the record's batch. After a loss of records, an offset may be reused for
+    /// another record. The epoch tells the two records apart.
     pub(super) record: LeaderEpoch,
     /// The epoch of the leader that served the read.
     pub(super) leader_epoch: LeaderEpoch,
@@ -37,8 +37,9 @@ pub(super) struct Deliveries {
     pub(super) granted: Vec<Delivery>,
     pub(super) attempts: Vec<Attempt>,
     pub(super) first_dead_letter_call: Option<Stamp>,
-    /// Whether a dead letter was written although no response has granted the record. A coordinator
-    /// also counts the deliveries whose responses it could not commit in time.
+    /// Whether a dead letter was written although no worker was ever granted the record. That can
+    /// be correct: a delivery counts towards the delivery limit even if the coordinator could not
+    /// commit it in time, and so never granted it.
     pub(super) has_dead_letter_without_grant: bool,
 }
 

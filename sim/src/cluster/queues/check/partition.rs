@@ -27,7 +27,8 @@ pub(super) struct PartitionCheck {
     /// The `Align` requests so far. Such a request tells the coordinator that an election has lost
     /// records, so the coordinator may have dropped its state for their offsets.
     pub(super) truncations: Vec<Align>,
-    /// Whether a loss has left no gap, so that an offset may name two records.
+    /// After a loss of records, a partition normally skips the lost offsets. This is set if it has
+    /// reused them instead, so that one offset may name two different records.
     has_reused_offsets: bool,
     pub(super) start: StartCheck,
 }
@@ -65,8 +66,9 @@ impl PartitionCheck {
         }
     }
 
-    /// Returns the `Align` requests that report the record of `delivery` as lost, and come from a
-    /// later leader epoch than the delivery.
+    /// An `Align` request tells the coordinator that an election has lost records. This returns the
+    /// requests that report the record of `delivery` as lost, and that come from a later leader
+    /// epoch than the delivery.
     fn truncations_after(
         &self,
         offset: Offset,
@@ -149,8 +151,9 @@ impl PartitionCheck {
             .flat_map(|it| each_offset(&it.offsets).map(|offset| (offset, it.delivery_count)));
         let mut previous = None;
         for (index, (offset, count)) in offsets.enumerate() {
-            // Find the batch that contains the offset. Skip markers and fillers, which must never
-            // be delivered. A `read_committed` read has a filler in place of each aborted batch.
+            // Find the batch that contains the offset. Skip markers and fillers (batches that stand
+            // for offsets without records), which must never be delivered. A `read_committed` read
+            // has a filler in place of each aborted batch.
             let mut headers = batches
                 .iter()
                 .map(Batch::header)

@@ -22,14 +22,14 @@ pub(super) struct StartCheck {
     confirmed: Option<Stamp>,
     /// The log starts that workers have seen, each with its leader's epoch.
     pub(super) log_starts: BTreeSet<(LeaderEpoch, Offset)>,
-    /// Shows whether the coordinator knows about the partition's latest loss of records. Each
-    /// position that a coordinator returns includes a leader epoch of the partition. This is the
-    /// epoch in the newest position, and the stamp of the coordinator's first response with that
-    /// epoch.
+    /// Shows whether the coordinator knows about the partition's latest loss of records. Each read
+    /// position that a coordinator returns includes a leader epoch of the partition. This field
+    /// holds the epoch of the newest position, and identifies the coordinator's first response with
+    /// that epoch.
     aligned: Option<(LeaderEpoch, Stamp)>,
     pub(super) current: Option<Offset>,
-    /// The records below this offset have been checked. `loss_count` is the number of the
-    /// partition's losses at that time.
+    /// The records below this offset have been checked. `loss_count` is the number of times that
+    /// the partition had lost records when they were checked.
     checked_end: Offset,
     loss_count: usize,
 }
