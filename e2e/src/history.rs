@@ -15,7 +15,9 @@ pub struct History {
     collisions: Vec<String>,
     /// Number of records sent with an unknown outcome.
     unknown_count: u64,
-    /// The partitions and offsets at which a gap must start.
+    /// After a restore or a quorum recovery, a partition skips a range of offsets (a gap). Each
+    /// entry is a partition and the first offset of such a gap. A reader that reaches this offset
+    /// must get its next record at a higher one.
     gap_starts: BTreeSet<(u32, u64)>,
 }
 
@@ -34,8 +36,9 @@ impl History {
         self.unknown_count += 1;
     }
 
-    /// Expects a gap after each partition's last acknowledged record, as a restore or a quorum
-    /// recovery leaves it.
+    /// Call this after a restore or a quorum recovery. Both make each partition skip a range of
+    /// offsets (a gap). The checks then expect a gap right after each partition's last acknowledged
+    /// record.
     pub fn expect_gaps(&mut self) {
         let last_offsets: BTreeMap<u32, u64> = self.acked.keys().copied().collect();
         let starts = last_offsets.into_iter();

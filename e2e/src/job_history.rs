@@ -137,8 +137,8 @@ impl History {
         workers.map(|(_, it)| it.confirmed).sum()
     }
 
-    /// Checks the history. The queue must have no backlog by now, because only that proves that the
-    /// unconfirmed accepts have taken effect.
+    /// Checks the history. The queue must have no backlog by now, because only an empty backlog
+    /// proves that the unconfirmed accepts have taken effect.
     pub fn check(&self) -> Result<Totals, Vec<String>> {
         let mut totals = Totals::default();
         let mut violations = self.violations.clone();

@@ -11,7 +11,8 @@ use crate::{Broker, segment_files};
 pub const NO_BACKGROUND_SYNC: &str = "storage.background_sync_interval=1h";
 
 /// Kills all brokers, and restarts them as after a reboot. Each replica of the `partitions`, given
-/// by topic id and index, loses its records from `end` on. Those must not have been synced.
+/// by topic id and index, loses its records from `end` on. The caller must make sure that these
+/// records were not synced.
 pub fn cut_power(brokers: &mut [Broker], partitions: &[(String, u32)], end: u64) {
     brokers.iter_mut().for_each(|broker| _ = broker.kill());
     for broker in brokers.iter() {
@@ -20,7 +21,8 @@ pub fn cut_power(brokers: &mut [Broker], partitions: &[(String, u32)], end: u64)
             truncate_log(&broker.replica_dir(topic_id, *partition), end);
         }
     }
-    // A broker is ready only once the quorum has a leader.
+    // Restart the brokers concurrently. A restart waits until the broker is ready, and a broker is
+    // ready only once enough brokers run to elect the quorum's leader.
     std::thread::scope(|scope| {
         for broker in brokers {
             scope.spawn(|| broker.restart());

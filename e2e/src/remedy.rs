@@ -9,8 +9,8 @@ use headwater_wait::{Wait, observe};
 
 use crate::{Program, headwater};
 
-/// The wait for a finding. It is long enough for `TIER_HELD`, which is refreshed once a minute.
-/// Only the findings about groups take longer.
+/// The time limit for a finding to appear in the health report. It is long enough for `TIER_HELD`,
+/// which is refreshed once a minute. Only the findings about groups take longer.
 const WAIT: Wait = Wait::seconds(150).every_ms(200);
 
 /// The health report of one cluster.
@@ -93,7 +93,7 @@ fn findings<'a>(report: &'a str, reason: &str) -> impl Iterator<Item = &'a str> 
         .filter(move |finding| finding.contains(&label))
 }
 
-/// The commands of a finding.
+/// The commands that the health report prints as the remedy for one finding.
 #[must_use]
 pub struct Printed<'a> {
     remedies: &'a Remedies,

@@ -1,5 +1,6 @@
-//! A loss leaves a gap in the offsets. Readers skip no later record, deleted records stay deleted,
-//! and producers continue.
+//! After a partition loses committed records, it skips their offsets, which leaves a gap. These
+//! tests check that readers miss no record after the gap, that deleted records stay deleted, and
+//! that producers continue.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -70,13 +71,14 @@ fn topic_id(broker: &Broker) -> String {
     topic["topic"]["topic_id"].as_str().unwrap().to_owned()
 }
 
-/// Adds the records 100 to 199, and lets a group read up to there.
+/// Produces the records 100 to 199, which the test will later lose, and lets a group read them.
 fn produce_and_read_lost_records(broker: &Broker) {
     produce(broker, "two", 100, "");
     assert_eq!(read(broker, READ_AS_GROUP).len(), 200);
 }
 
-/// Adds 150 records after the records 100 to 199 were lost. Both kinds of reader are at offset 200.
+/// Call this after the records 100 to 199 were lost. It produces 150 new records, and checks that
+/// two readers at offset 200 get all of them: the group, and a consumer without a group.
 fn assert_readers_get_all_new_records(broker: &Broker) {
     produce(broker, "new", 150, "");
     for line in [READ_AS_GROUP, "consume t --from 200"] {
@@ -124,8 +126,8 @@ fn readers_get_all_new_records_after_a_power_cut_of_three_brokers() {
     readers_get_all_new_records_after_a_power_cut(3);
 }
 
-/// Whether a sync mark of the topic has this high watermark. `docs/internals/format/marks.md` has the
-/// layout.
+/// Whether the broker has stored `offset` as the topic's high watermark. The broker stores it in a
+/// sync mark, an entry of a file in `marks/`. `docs/internals/format/marks.md` has the layout.
 fn has_stored_high_watermark(broker: &Broker, topic: Uuid, offset: u64) -> bool {
     let files = fs::read_dir(broker.data_dir().join("marks")).unwrap();
     let mut files = files.map(|file| fs::read(file.unwrap().path()).unwrap());
@@ -144,7 +146,8 @@ fn readers_get_all_new_records_after_a_volume_drops_unsynced_writes_without_a_re
         "topic create t --partitions 1 --durability replicated",
     );
     produce(broker, "one", 100, "");
-    // A log gets its first mark when it is synced, which a clean stop does.
+    // The broker stores a log's high watermark only after the log has been synced once. A clean
+    // stop syncs the log, so restart the broker.
     restart(broker);
     produce_and_read_lost_records(broker);
     let (topic, replica) = (topic_id(broker).parse().unwrap(), directory(broker));
@@ -171,7 +174,8 @@ fn a_deletion_holds_when_an_eligible_replica_that_has_missed_it_leads() {
     brokers[2].restart();
     assert_eq!(consume(&brokers[0]).len(), 20);
 
-    // No record was lost, so there is no gap.
+    // A partition skips offsets only after it has lost records. None was lost here, so the next
+    // record must get offset 100.
     wait_for_isr(&brokers[0], &[2, 3]);
     produce(&brokers[0], "new", 1, "");
     let last = read(&brokers[0], "consume t --from 100 -o template={offset}");
@@ -254,10 +258,11 @@ fn a_replica_that_has_applied_a_loss_keeps_its_log_in_a_restart() {
     WAIT.until_blocking("all records are tiered", || {
         observe(tier_status(&brokers[0]), |it| it["tier_end_offset"] == 200)
     });
-    // The new leader's log ends below the tier's end, so it is reset to that offset.
+    // The new leader's log ends at offset 100, but the tier ends at 200. So the leader resets its
+    // log to start at 200.
     elect_follower(&mut brokers);
     assert_eq!(consume(&brokers[0]).len(), 200);
-    // A new replica starts there too, without any record.
+    // Add a replica on broker 1. Its log also starts at offset 200, and has no records.
     run(&brokers[0], "cluster move t 0 --to 2,1 --yes");
     wait_for_isr(&brokers[0], &[1, 2]);
     brokers[2].restart();
@@ -267,7 +272,8 @@ fn a_replica_that_has_applied_a_loss_keeps_its_log_in_a_restart() {
         })
     });
 
-    // While the directory is open, no other one can get its inode.
+    // Check by its inode that the replica's directory is not recreated. Keep the directory open, so
+    // that a new directory cannot get the same inode.
     let replica = directory(&brokers[0]);
     let opened = File::open(&replica).unwrap();
     brokers[0].stop();

@@ -1,4 +1,5 @@
-//! Groups and transactional producers continue after damage or a loss in the groups topic.
+//! Groups and transactional producers continue after the groups topic, which stores their state, is
+//! damaged or loses records.
 
 use std::fs;
 use std::path::PathBuf;

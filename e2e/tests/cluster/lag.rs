@@ -1,4 +1,5 @@
-//! An unknown lag is never reported as 0, and the age of a lag counts from the time of the append.
+//! Tests that an unknown lag is never reported as 0, and that the age of an unread record is
+//! measured from its append, and not from its timestamp.
 
 use std::time::Instant;
 

@@ -1,5 +1,6 @@
-//! A librdkafka producer can abort and continue after its transaction's timeout. It gives up on a
-//! frozen broker only at that time.
+//! Tests that a librdkafka producer can abort and continue after its transaction has timed out.
+//! That matters because librdkafka keeps waiting for a frozen broker until the transaction's
+//! timeout.
 
 use headwater_e2e::Broker;
 use headwater_wait::observe;
@@ -64,7 +65,7 @@ async fn librdkafka_aborts_after_the_timeout_and_renews_its_epoch() {
     let stream = &mut connect_as(&brokers[0], "librdkafka").await;
     let first = init(stream, (-1, -1)).await;
     assert_eq!(begin(stream, &first).await, 0);
-    // This has the effect of the timeout.
+    // Abort the transaction as an operator, which has the same effect as the transaction's timeout.
     run(&brokers[0], "transaction abort job --yes");
     let java = &mut connect_as(&brokers[0], "apache-kafka-java").await;
     assert_eq!(end(java, &first, true).await, ProducerFenced.code());

@@ -13,7 +13,7 @@ use crate::fixture::{WAIT, json, run, wait_until_live};
 use crate::kafka::{TransactionalProducer, Version, start};
 use crate::no_loss::{produce, wait_for_isr};
 
-/// The producer's next step after the loss.
+/// The producer's next step after its transaction's marker is lost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Next {
     Transaction,
@@ -23,7 +23,7 @@ enum Next {
     Nothing,
 }
 
-/// A transaction that loses its marker. The producer's next one has the opposite outcome.
+/// A transaction that loses its marker. The producer's next transaction has the opposite outcome.
 struct Case {
     name: String,
     producer: TransactionalProducer,

@@ -14,7 +14,8 @@ use crate::kafka::{TransactionalProducer, Version, start};
 use crate::lost_markers::committed_up_to;
 use crate::no_loss::{partition, produce, wait_for_isr};
 
-/// Replaces broker 2, the only one with the newest records of `t`, with the stopped broker 3.
+/// Broker 2 is the only broker with the newest records of `t`. This kills it, restarts broker 3,
+/// and elects broker 3 as the leader, so that those records are lost.
 fn elect_stale_replica(brokers: &mut [Broker]) {
     brokers[1].kill();
     brokers[2].restart();
@@ -60,13 +61,15 @@ async fn a_commit_fails_after_a_loss_and_its_producer_continues() {
     wait_for_isr(&brokers[0], &[2]);
     v1.send("lost").await.unwrap();
     v2.send("lost").await.unwrap();
-    // The SDK sends its records with the commit, which then waits for the replicas of `intact`.
+    // The SDK sends its records only when it commits. `intact` needs three in-sync replicas and
+    // broker 3 is down, so the commit blocks after its record for `t` is written.
     let committing = tokio::spawn(async move { (transact(&mut sdk, "torn").await, sdk) });
     WAIT.until_blocking("all three producers have written to t", || {
         observe(partition(&brokers[0]), |it| it["high_watermark"] == 3)
     });
     elect_stale_replica(&mut brokers);
-    // Every coordinator has now replayed its transactions from the log.
+    // Brokers 2 and 3 have been stopped above. Restart broker 1 too, so that every coordinator has
+    // had to reload its transactions from its log.
     restart(&mut brokers[0]);
     wait_until_live(&brokers[0], 2);
     produce(&brokers[0], "plain", 1, "");

@@ -144,7 +144,8 @@ fn a_former_leader_rejoins_after_an_unclean_election_below_its_log_start() {
     brokers[3].restart();
     wait_for_isr(&brokers[0], &[4, 5]);
     run(&brokers[0], "cluster move t 0 --to 4,5 --yes --wait");
-    // The elected replica had missed the deletion, but its ten records do not return.
+    // Broker 5 was down during the deletion, so it still had the first ten records when it was
+    // elected. Those records must stay deleted.
     produce(&brokers[0], "new", 5, "");
     assert_eq!(consume(&brokers[0]), ["new"; 5]);
     assert_eq!(read(&brokers[0], "consume t --from 310").len(), 5);

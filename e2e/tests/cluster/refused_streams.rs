@@ -13,13 +13,14 @@ use crate::fixture::{WAIT, wait_until_live};
 use crate::quorum::{await_voters, set};
 
 const FRAME_HEADER_BYTES: usize = 9;
-/// A GOAWAY frame without an error. Its last stream id is the highest, so all open streams stay.
+/// A GOAWAY frame without an error. It names the highest possible id as the last accepted stream,
+/// so all open streams keep working.
 const GOAWAY: [u8; 17] = [
     0, 0, 8, 7, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0,
 ];
 
-/// Forwards a connection like an HTTP/2 proxy. Once it drains, it sends GOAWAY on its open
-/// connections, and closes new ones.
+/// Forwards a connection like an HTTP/2 proxy. Once `is_draining` is set, the proxy sends GOAWAY on
+/// open connections, and closes new connections.
 async fn forward(
     mut client: TcpStream,
     target: String,
@@ -61,7 +62,8 @@ async fn copy_frames(
     }
 }
 
-/// Restarts a broker so that its peers reach it through a proxy, which the returned sender drains.
+/// Restarts a broker so that its peers reach it through a proxy. Sending `true` on the returned
+/// channel makes the proxy refuse new streams and connections.
 fn restart_behind_proxy(broker: &mut Broker) -> (Proxy, watch::Sender<bool>) {
     let target = broker.setting("listen.internal").to_owned();
     let address = target.replace("127.0.0.1", "127.0.0.2");
@@ -69,7 +71,8 @@ fn restart_behind_proxy(broker: &mut Broker) -> (Proxy, watch::Sender<bool>) {
     let proxy = Proxy::start_with(address, move |client| {
         forward(client, target.clone(), is_draining.clone())
     });
-    // A broker advertises the same host to its peers as to clients.
+    // A broker advertises the same host to its peers as to clients. So change the client address,
+    // to make the peers connect to the proxy's host.
     let advertised = format!("127.0.0.2:{}", free_port());
     set(broker.options_mut(), "listen.advertised", &advertised);
     assert!(broker.stop().success());

@@ -1,4 +1,5 @@
-//! Each test provokes a finding, runs the command that it prints, and sees it clear.
+//! Each test causes a finding (a problem that `headwater cluster health` reports), runs the command
+//! that the report suggests, and checks that the finding disappears.
 
 mod brokers;
 mod cleanup;

@@ -6,7 +6,7 @@ use tempfile::TempDir;
 
 use crate::site::{Site, options};
 
-/// A broker whose mirror `old` has copied the topic `orders` of another.
+/// Two brokers. The mirror `old` on `target` has copied the topic `orders` from `source`.
 pub(crate) struct Mirrored {
     source: Broker,
     pub(crate) target: Broker,

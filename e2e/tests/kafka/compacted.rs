@@ -93,8 +93,8 @@ async fn fill_and_compact(fixture: &Fixture) -> Vec<ConsumedRecord> {
     expected
 }
 
-/// Asserts that partition 1 starts with a filler, and has a partly compacted batch in each codec.
-/// Returns a filler that lies between two of those batches.
+/// Asserts that partition 1 starts with a filler (a batch that stands for removed offsets), and has
+/// a partly compacted batch in each codec. Returns a filler that lies between two of those batches.
 async fn assert_layout(fixture: &Fixture) -> BatchHeader {
     let consumer = fixture.client.consumer().topic(TOPIC, Position::Earliest);
     let mut consumer = consumer.until_latest(true).build().await.unwrap();

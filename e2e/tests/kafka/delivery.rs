@@ -70,9 +70,10 @@ impl Topic {
         let live = live.map(|(offset, key)| format!("{offset}:{key}={offset}"));
         let live = Vec::from_iter(live).join(" ") + " 300:end=1";
         let cases = [
-            // Compaction leaves a filler in place of `b=1`. Two clients mishandle such a batch:
-            // sarama 1.28 loses the records before it (IBM/sarama#1898), and @platformatic/kafka
-            // delivers it as a record (platformatic/kafka#137).
+            // Compaction leaves a filler (a batch without data records) in place of `b=1`. Two
+            // clients mishandle such a batch: sarama 1.28 loses the records before it
+            // (IBM/sarama#1898), and @platformatic/kafka delivers it as a record
+            // (platformatic/kafka#137).
             ("a=1, b=1, b=2, c=1, roll, d=1", "0:a=1 2:b=2 3:c=1 4:d=1"),
             (&many, &live),
             // The last record stays although it is a tombstone. Without it, Faust's recovery and

@@ -1,4 +1,5 @@
-//! Tests that every client reads across the gap that a loss leaves, and skips no later record.
+//! After a loss of records, a partition skips a range of offsets (a gap). This tests that every
+//! client reads across the gap, and misses no later record.
 
 use headwater_client::{Position, ProducerConfig, ProducerRecord, ResetTo};
 use headwater_e2e::{NO_BACKGROUND_SYNC, cut_power, free_port};
@@ -9,7 +10,9 @@ use crate::fixture::{Fixture, PARTITIONS, TOPIC, sorted};
 
 /// The number of records that each step adds to each partition.
 const COUNT: u64 = 10;
-/// The group's offsets: before the gap in partition 0, and inside it in partition 1.
+/// The group's committed offset in each partition. The partitions lose their records from `COUNT`
+/// on, and skip those offsets. So the offset is before the skipped range in partition 0, and inside
+/// it in partition 1.
 const COMMITTED: [u64; PARTITIONS as usize] = [COUNT - 3, COUNT + 5];
 
 pub(crate) async fn reads_across_a_gap(client: &KafkaClient) {
@@ -40,7 +43,8 @@ pub(crate) async fn reads_across_a_gap(client: &KafkaClient) {
         COUNT,
     );
 
-    // The reader reaches the gap while no record follows it.
+    // Start the reader before producing again, so that it reaches the skipped offsets (the gap)
+    // while they are still the end of the log.
     let args = ["read", TOPIC, &(2 * kept.len()).to_string(), "0"];
     let mut reader = client.start(&fixture.bootstrap, &args);
     let mut read: Vec<ConsumedRecord> = reader.take(kept.len()).await;

@@ -76,8 +76,9 @@ async fn librdkafka_continues_its_transactions_after_sigterm() {
     continues_after(|broker| assert!(broker.stop().success())).await;
 }
 
-/// Apache Kafka 4.4.0 also sends `NOT_COORDINATOR` during its shutdown. Without that response,
-/// KafkaJS crashes and joins as a new member, which waits for the old one's session to expire.
+/// A coordinator that shuts down must respond with `NOT_COORDINATOR`, as Apache Kafka 4.4.0 does.
+/// Without that response, KafkaJS crashes and joins as a new member, which waits for the old one's
+/// session to expire.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that e2e/clients/kafka/install installs"]
 async fn kafkajs_keeps_its_membership_after_sigterm() {

@@ -168,7 +168,8 @@ async fn a_killed_member_is_replaced_after_a_session_of_ten_seconds() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
 async fn groups_and_readers_cross_a_gap_and_skip_no_later_record() {
-    /// The groups' offsets. The power cut loses the records 10 to 19, so the second is in the gap.
+    /// Each group's committed offsets in partitions 0 and 1. The power cut loses the records 10 to
+    /// 19, and the partitions then skip those offsets. So offset 15 is inside the skipped range.
     const COMMITTED: [u64; 2] = [7, 15];
     let settings = vec![vec![NO_BACKGROUND_SYNC.to_owned()]; 3];
     let mut site = Site::on(AuthenticatedCluster::start(settings), None);
@@ -195,7 +196,8 @@ async fn groups_and_readers_cross_a_gap_and_skip_no_later_record() {
     cut_power(&mut site.cluster.brokers, &partitions, 10);
     site.wait_until_in_sync().await;
 
-    // Members and readers reach the gap while no record follows it.
+    // Start to read before producing again, so that members and readers reach the skipped offsets
+    // (the gap) while those offsets are still the end of the log.
     let members = Member::start_all(&site, "each", "");
     let read = |sdk: Sdk, partition: u32, offset: u64| {
         let arguments = format!("read {} offset {partition} {offset}", sdk.name());

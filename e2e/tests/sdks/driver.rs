@@ -1,5 +1,6 @@
-//! Runs an SDK's driver, a program that uses the SDK as the test commands, and collects the events
-//! that it prints. `sdk/README.md` describes the protocol.
+//! Each SDK has a driver: a small program that takes a command from the test, carries it out with
+//! the SDK, and prints events. This module runs a driver and collects those events. `sdk/README.md`
+//! describes the protocol.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader};

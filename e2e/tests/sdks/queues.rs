@@ -68,7 +68,8 @@ impl Queue {
         try_join_all(deliveries).await.unwrap();
     }
 
-    /// Counts the lines with this start, and fails if the worker has failed.
+    /// Counts the worker's output lines that begin with `start`. Fails if the worker has reported
+    /// an error.
     fn count(&self, start: &str) -> usize {
         assert_eq!(self.events.take_errors(), [""; 0], "{}", self.name);
         self.events
@@ -178,8 +179,9 @@ async fn a_job_outlasts_its_lock_and_only_a_late_acknowledgement_fails() {
     let mut renewed = start_all(&site, "renewed", HOUR_MS).await;
     let mut late = start_all(&site, "late", LOCK_MS).await;
     hold_all(&renewed).await;
-    // The jobs in `late` start after those in `renewed`, and lose their locks twice. So once they
-    // have failed, the jobs in `renewed` have outlasted their first locks.
+    // The jobs in `late` start after the jobs in `renewed`, and their locks expire twice. So by the
+    // time that the `late` jobs have failed, the `renewed` jobs have run for longer than one lock
+    // duration.
     hold_all(&late).await;
     join_all(late.iter().map(|it| it.wait_for_backlog(0))).await;
 

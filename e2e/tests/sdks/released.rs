@@ -29,7 +29,8 @@ fn with_released_drivers(kind: &str) -> Site {
     }
 }
 
-/// Uses each command that the released drivers have, and kills the broker that they reach first.
+/// Uses each command that the released drivers have, and kills the broker to which the drivers
+/// connect first.
 async fn check(mut site: Site) {
     let mut workloads = Workload::for_each_sdk();
     site.create_topics("--partitions 3");

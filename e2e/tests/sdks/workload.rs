@@ -1,4 +1,4 @@
-//! One SDK's producer and group, on a topic of their own, and the checks of what they report.
+//! Runs one SDK's producer and consumer group on a topic of their own, and checks what both report.
 
 use std::collections::{BTreeMap, BTreeSet};
 

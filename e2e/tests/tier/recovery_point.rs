@@ -1,4 +1,5 @@
-//! Records and their deletions reach the tier within the recovery point, or a finding says so.
+//! Tests that new records and deletions of records reach the tier within `tier.recovery_point`, or
+//! else that the health report shows the delay.
 
 use std::path::Path;
 use std::time::Duration;

@@ -70,7 +70,8 @@ async fn lost_brokers_flights_are_restored_from_its_bucket() {
     let now = restored.run(&["topic", "describe", "flights", "-o", "json"]);
     assert_eq!(config(&now), config(&described));
 
-    // The new broker continues after a gap, in the same bucket.
+    // The restored broker skips a range of offsets, and then appends new records. It uploads them
+    // to the same bucket.
     restored.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
     restored.await_only_active_segments_local("flights").await;
     let found = restored.run(&["consume", "flights", "-o", "ndjson"]);

@@ -1,4 +1,5 @@
-//! The gaps that a restore or a loss leaves in the offsets.
+//! Helpers for gaps. A gap is the range of offsets that a partition skips after a restore or a loss
+//! of records.
 
 use std::ops::Range;
 
@@ -7,8 +8,10 @@ use headwater_proto::v1;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_wait::{Wait, observe};
 
-/// Waits until a single broker has filled the gaps of all its topics. It serves no reads of a
-/// partition before that, and the tests' clients do not retry.
+/// After a restore or a loss of records, a partition skips a range of offsets (a gap), and its
+/// leader writes placeholder batches for them. This waits until a single broker has done so for all
+/// its topics. The broker serves no reads of a partition before that, and the tests' clients do not
+/// retry.
 pub async fn await_gaps(broker: &RunningBroker) {
     let address = format!("http://{}", broker.client_address());
     let mut client = TopicServiceClient::connect(address).await.unwrap();
@@ -33,7 +36,7 @@ pub async fn await_gaps(broker: &RunningBroker) {
     wait.until("the gaps are filled", are_filled).await;
 }
 
-/// Returns the offsets of a partition's last gap.
+/// Returns the offsets that a partition skipped after its last restore or loss of records.
 pub fn last_gap(broker: &RunningBroker, topic: &str, partition: usize) -> Range<i64> {
     let name = broker.facade().topic_name("topic", topic).unwrap();
     let image = broker.image();

@@ -107,8 +107,8 @@ fn grpc_needs(method: &str) -> Forms {
         "ListQueues" => &[(Listing, &[(Describe, Group)])],
         "DeleteQueue" => &[(Plain, &[(Delete, Group)])],
         "Pull" | "Receive" | "Redrive" => &[(Plain, &[(Read, Group), (Read, Topic)])],
-        // `Acknowledge` can also need permissions on topics: those that its receipts name, and the
-        // dead-letter topic. `security::queues` tests them.
+        // `Acknowledge` can also need permissions on topics: the topics of the acknowledged
+        // records, and the dead-letter topic. `security::queues` tests them.
         "Acknowledge" => &[(Plain, &[(Read, Group)])],
         "CreateTopic" => &[(Plain, &[(Create, Topic)])],
         "UpdateTopic" => &[

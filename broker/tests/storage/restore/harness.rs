@@ -32,7 +32,8 @@ const SEGMENT_BYTES: i64 = 64 << 10;
 /// Number of records in a batch.
 const BATCH_RECORDS: usize = 10;
 
-/// Returns the value of the record with this number. Up to the first gap, that is its offset.
+/// Returns the value of the record with this number. The number equals the record's offset, until a
+/// restore makes the partition skip offsets.
 pub(crate) fn value(number: usize) -> String {
     format!("{number:06}-{}", "x".repeat(1_000))
 }

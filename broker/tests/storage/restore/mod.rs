@@ -89,7 +89,8 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_after_a
     for (topic, partition, start) in [("orders", 0, 0), ("orders", 1, 0), ("payments", 0, 150)] {
         let end = ends[&(format!("default/{topic}"), partition)];
         assert!(end > 200, "{topic}/{partition} ends at {end}");
-        // The gap covers the offsets of the records that did not reach the tier.
+        // A restored partition skips a range of offsets (a gap), so that no offset is used twice.
+        // The gap must cover the offsets of all records that did not reach the tier.
         let gap = last_gap(&new.running, topic, partition as usize);
         assert!(gap.start == end && gap.end >= 600, "{gap:?} after {end}");
         assert_eq!(

@@ -67,7 +67,8 @@ async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_after_a_g
     assert_eq!(second.values("t", 0).await, batch_values(0..23));
     assert_eq!(second.committed("readers").await[0].offset, 230);
 
-    // The old object has the omitted records at the first offsets of the gap.
+    // The restore has omitted the records from offset 230 on, although the old cluster's object
+    // still holds them. The restored partition must skip their offsets (a gap).
     let gap = last_gap(&second.running, "t", 0);
     assert!(gap.start == 230 && gap.end >= 600, "{gap:?}");
     for number in 23..60 {

@@ -78,7 +78,9 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
     again.retain(|it| it.record.as_ref().unwrap().partition == 0);
     assert_eq!(delivered_offsets(&again), Vec::from_iter(30..end));
 
-    // In the old cluster, the queue had already accepted records at the first offsets of the gap.
+    // The restored partition skips the offsets of the lost records (a gap). The old cluster's queue
+    // had already accepted some of those offsets. A new record gets an offset after the gap, and
+    // must be delivered.
     let gap = last_gap(&new.broker, "t", 0);
     assert!(gap.start == end && gap.end >= 200, "{gap:?}");
     assert_eq!(new.produce("t", 0, &["new"]).await, gap.end);

@@ -151,8 +151,8 @@ async fn exhaustive_cold_readers_stay_within_their_share_of_the_memory() {
     let mut reader = harness.dedicated_consumer().await;
     let mut cold = spawn_readers(&reader, 200, PARTITIONS);
     bucket.await_hung_request().await;
-    // This request follows those of the readers on the same connection, so its response shows that
-    // they have arrived.
+    // Send one more request on the readers' connection. Its response shows that the readers'
+    // earlier requests have reached the broker.
     reader
         .fetch(fetch_from_earliest("hot", 0..1, 1))
         .await

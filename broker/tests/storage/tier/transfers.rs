@@ -1,4 +1,5 @@
-//! The deletion of transfer objects.
+//! Tests the deletion of transfer objects, which carry batches from a leader to its followers
+//! through the bucket.
 
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
 use headwater_test_support::s3_server::{Fault, FaultKind};

@@ -82,7 +82,7 @@ impl Site {
         self.run_restore(&self.directory.path().join("preview"), &["--dry-run"])
     }
 
-    /// Waits until the report of a restore from the bucket would satisfy `condition`.
+    /// Waits until a restore from the bucket would produce a report that satisfies `condition`.
     pub(super) fn wait_for_bucket(&self, awaited: &str, condition: impl Fn(&Value) -> bool) {
         let cluster = json(self.broker(), "cluster info")["cluster_id"].clone();
         let snapshots = self

@@ -27,7 +27,8 @@ fn lose_log_start() -> Broker {
     broker.kill();
     fs::write(file, "damaged").unwrap();
     broker.restart();
-    // The metadata has recorded the deletion, so the broker repeats it before it serves.
+    // The cluster's metadata has also recorded the deletion. So the broker deletes the four records
+    // again before it serves reads.
     assert_eq!(consume(&broker).len(), 6);
     broker
 }
@@ -54,8 +55,8 @@ fn a_restart_clears_a_lost_log_start() {
 fn a_restart_clears_a_damaged_journal() {
     let mut broker = Broker::start();
     broker.run("topic create t --partitions 1");
-    // Repeat until the damage matters. If a checkpoint happens just before the kill, recovery no
-    // longer needs the damaged frame.
+    // Repeat until the damage matters. If the journal has a checkpoint just before the kill,
+    // recovery no longer needs the damaged frame.
     WAIT.until_blocking("a needed frame is damaged", || {
         for prefix in ["one", "two", "two"] {
             produce(&broker, prefix, 1, "");

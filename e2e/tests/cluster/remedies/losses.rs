@@ -1,4 +1,4 @@
-//! A loss stays in the health report until an operator clears it.
+//! A loss of records stays in the health report until an operator clears the finding about it.
 
 use headwater_e2e::{Broker, change_boot_id, headwater};
 use headwater_wait::observe;
@@ -7,7 +7,8 @@ use serde_json::Value;
 use crate::fixture::{WAIT, health, json, remedies, restart};
 use crate::no_loss::produce;
 
-/// Returns the finding of `t` once it counts `losses`.
+/// Simulates a power cut. Then waits until the health finding about lost records in the topic `t`
+/// counts `losses` events, and returns that finding.
 fn cut_power(broker: &mut Broker, losses: u64) -> Value {
     broker.kill();
     change_boot_id(broker);

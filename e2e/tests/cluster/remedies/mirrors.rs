@@ -8,7 +8,8 @@ use tempfile::TempDir;
 use super::start_single;
 use crate::fixture::{WAIT, json, remedies};
 
-/// Starts a source with the topic `t`, and a broker that knows it as `old`.
+/// Starts a source with the topic `t`, and a second broker on which that source is configured under
+/// the name `old`.
 fn start_pair() -> (Broker, Broker, TempDir) {
     let kafka = format!("127.0.0.1:{}", free_port());
     let source = start_single(&[&format!("listen.kafka={kafka}")]);

@@ -10,7 +10,8 @@ use crate::admin::records::Records;
 use crate::gaps::{accept_loss, create_pair, read};
 use crate::no_loss::{consume, produce, wait_for_isr};
 
-/// The number of records in each step. They fit into one segment, so the tier has no lost record.
+/// The number of records in each step. They fit into one segment, so the records that the test
+/// loses are never uploaded to the tier.
 const COUNT: usize = 10;
 
 pub(super) async fn upgrade(released: PathBuf) {
@@ -23,7 +24,8 @@ pub(super) async fn upgrade(released: PathBuf) {
     create_pair(fleet.broker(1), 1);
     produce(fleet.broker(1), "one", COUNT, "");
 
-    // The new leader is upgraded. The former one still runs the release when it returns.
+    // In the first loss, the elected broker 2 runs the new build. The former leader, broker 3,
+    // still runs the released build when it returns.
     lose_records(&mut fleet, &mut records, "two").await;
     assert_eq!(feature_levels(&fleet).await, [released_level; 3]);
     let mut expected = [["one"; COUNT], ["two"; COUNT]].concat();
@@ -36,13 +38,15 @@ pub(super) async fn upgrade(released: PathBuf) {
     lose_records(&mut fleet, &mut records, "new").await;
     expected.extend(["new"; COUNT]);
     assert_eq!(consume(fleet.broker(1)), expected);
-    // This loss has left a gap, so a reader that had read the lost records gets all new ones.
+    // At the new feature level, the partition skips the offsets of lost records. So a reader whose
+    // position is just after the lost records must still get all new records.
     let after_lost = format!("consume t --from {}", 3 * COUNT);
     assert_eq!(read(fleet.broker(1), &after_lost).len(), COUNT);
 }
 
-/// Loses records that only broker 3 has, and then produces others with `prefix`. Broker 2 restarts
-/// with the build under test. Broker 3 leads before and afterwards.
+/// Writes records to broker 3 alone, and loses them by electing broker 2, which restarts with the
+/// build under test. Then produces new records with `prefix`. Broker 3 is the leader before and
+/// after this function.
 async fn lose_records(fleet: &mut Fleet, records: &mut Records, prefix: &str) {
     move_leadership_back(fleet).await;
     let client = fleet.client().await;

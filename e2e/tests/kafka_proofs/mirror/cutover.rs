@@ -41,7 +41,7 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     write(new, 200..300);
     consume(new, 70..300);
     count_words(new, directory, 300);
-    // Give the Flink sink a new uid. With its old one, it would try again to commit its last
+    // Give the Flink sink a new uid. With its old uid, the sink would try again to commit its last
     // transaction from Kafka, which Headwater does not know.
     run_flink(new, directory, "new-sink", savepoint.trim(), 300);
 

@@ -1,4 +1,5 @@
-//! Counts, lag and reads across the gap that a restore leaves.
+//! A restored partition skips a range of offsets (a gap). This tests record counts, lag and reads
+//! across that gap.
 
 use std::path::Path;
 
@@ -7,7 +8,9 @@ use headwater_test_support::{BrokerOptions, BrokerProcess, free_port};
 use headwater_wait::{Wait, observe};
 use serde_json::Value;
 
-/// More offsets than one filler or one segment can hold.
+/// The number of extra offsets that the restore skips. The broker covers skipped offsets with
+/// placeholder batches. This number is so large that they need several batches and several
+/// segments.
 const MARGIN: u64 = 5_000_000_000;
 
 fn start(dir: &Path, name: &str) -> (BrokerProcess, Shell) {
@@ -64,7 +67,7 @@ fn a_gap_counts_neither_as_records_nor_as_lag() {
     let lag = |group: &str| json(&sh, &format!("group lag {group}"))["partitions"][0].clone();
     let backlog = || json(&sh, "queue describe jobs")["partitions"][0]["backlog"].clone();
 
-    // The log ends with the gap.
+    // No record has been produced since the restore, so the log ends with the skipped offsets.
     assert_eq!(sh.out("headwater consume orders --from -2"), "98\n99\n");
     assert_eq!(
         sh.out("headwater consume orders --from @-1h")
@@ -91,7 +94,7 @@ fn a_gap_counts_neither_as_records_nor_as_lag() {
     sh.out("headwater queue create jobs -t orders");
     assert_eq!(backlog(), 100);
 
-    // Records follow the gap.
+    // Produce records after the skipped offsets, so that reads must cross that gap.
     sh.out("printf 'a\\nb\\nc\\n' | headwater produce orders");
     let last = sh.out("headwater consume orders --from -4 -o 'template={offset}' --max 2");
     assert_eq!(last, format!("99\n{next}\n"));
@@ -130,7 +133,7 @@ fn a_gap_counts_neither_as_records_nor_as_lag() {
     );
     assert_eq!(backlog(), 0);
 
-    // A mirror copies the gap.
+    // A mirror keeps the source's offsets, so its copy must skip the same offsets.
     let standby = Broker::start();
     add_source(&standby, "primary", broker.setting("listen.kafka"));
     let sh = Shell::new(&standby.endpoint);

@@ -34,7 +34,7 @@ pub fn program_path() -> &'static Path {
 }
 
 /// Links the binary of `tests/cli` under the name `headwater`. It cannot be built under that name,
-/// because two binaries of a workspace cannot share one.
+/// because two binaries of a workspace cannot have the same name.
 fn link_test_binary(profile: &Path) -> PathBuf {
     let directory = profile.join("commands-path");
     std::fs::create_dir_all(&directory).expect("the target directory is writable");

@@ -63,8 +63,8 @@ fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
     // commits have stalled for 10 s, so a latency below 5 s rules that out.
     assert!(report.p999_us.is_some_and(|us| us < 5e6));
 
-    // After a broker is lost, its followers must serve its partitions, and another broker must
-    // delete its transfer objects.
+    // Destroy a broker. Its followers must then serve its partitions, and another broker must
+    // delete the objects that it uploaded for replication (its transfer objects).
     assert!(racks.store.transfer_object_count() > 0);
     racks.headwater.destroy_last();
     WAIT.until_blocking("all transfer objects are deleted", || {

@@ -27,8 +27,8 @@ const SECTOR_BYTES: f64 = 512.0;
 
 const PROBE_SECONDS: u64 = 2;
 
-/// A probe may exceed a limit by this factor, because the kernel grants 100 ms of a limit in
-/// advance.
+/// When the throttle is tested, the measured rate may exceed its limit by this factor. The kernel
+/// allows a burst of 100 ms worth of writes in advance.
 const PROBE_TOLERANCE: f64 = 1.1;
 
 /// A mounted disk. Dropping it unmounts and removes it, so the processes that use it must stop

@@ -22,7 +22,8 @@ const PARTITIONS: u32 = 6;
 const RECORD_BYTES: u64 = BULK.records.bytes;
 const BULK_RECORDS: u64 = 120_000;
 
-/// Interval between the writes of the floor. It equals the Java producer's default `linger.ms`.
+/// Interval between the writes of the baseline that runs without a broker (the floor). It equals
+/// the Java producer's default `linger.ms`.
 const FLOOR_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A load at a fixed rate, and the metrics under which its results are reported.
@@ -129,8 +130,9 @@ pub(super) fn measure(
     Ok((sample, "count, offsets, CRC of each batch"))
 }
 
-/// Deletes the topic, waits for its files to go, and trims the disks. This keeps the images small,
-/// and the deletion out of the next measurement.
+/// Deletes the topic, and waits until its files are gone, so that the deletion does not slow the
+/// next measurement. Then trims the disks. Each disk is backed by a sparse file on the host, and
+/// trimming frees the unused space in that file.
 fn delete_and_trim(session: &mut Session<'_>, disks: &[Disk<'_>], topic_bytes: u64) -> Result<()> {
     let free_before = on_each(disks, |disk| disk.free_bytes())?;
     session.delete()?;
@@ -138,7 +140,8 @@ fn delete_and_trim(session: &mut Session<'_>, disks: &[Disk<'_>], topic_bytes: u
         let wait = Wait::seconds(60).every_ms(50);
         wait.try_until_blocking("the topic's files are deleted", || {
             match interrupt::check().and_then(|()| disk.free_bytes()) {
-                // Expect only 90% of the topic's size, because the metadata log grows meanwhile.
+                // Require the free space to grow by only 90% of the topic's size, because the
+                // metadata log grows meanwhile.
                 Ok(free) if free < before + topic_bytes * 9 / 10 => None,
                 done => Some(done),
             }

@@ -18,7 +18,7 @@ use crate::systems::{
 
 /// The name of the topic and of its queue.
 const QUEUE: &str = "jobs";
-/// The number of jobs is divided by this for NATS. It has no batches, so a full run would take
+/// The number of jobs is divided by this for NATS. NATS has no batches, so a full run would take
 /// several times as long.
 const NATS_DIVISOR: u64 = 4;
 

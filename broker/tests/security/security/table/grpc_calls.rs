@@ -160,7 +160,8 @@ pub(super) async fn call(
         }
         "ClearFindings" => {
             let request = message!(ClearFindingsRequest { validate_only });
-            // The reasons of the listed findings are not errors of the call.
+            // Pass on only the count. The response lists findings with their reasons, which
+            // `errors` would mistake for errors of the call.
             errors(&send!(ClusterServiceClient.clear_findings, request).selected_count)
         }
         "UpgradeCluster" => {

@@ -276,7 +276,8 @@ impl Site {
         }
     }
 
-    /// `bank` connects, creates a group, commits a transaction and reads at full size, without a retry.
+    /// Asserts that the tenant `bank` can connect, create a group, commit a transaction and fetch a
+    /// large response, all without a retry.
     pub(super) async fn assert_bank_works(&self) {
         for protocol in [Protocol::Grpc, Protocol::Kafka] {
             let mut bank = self.client(protocol, &BANK).await;

@@ -1,4 +1,5 @@
-//! One tenant exhausts its share of a pool, and the other keeps working.
+//! Tests that a tenant keeps working while another tenant has used up its share of a broker's
+//! resource.
 
 use headwater_api_tests::queues::{acknowledge_request, declare_request};
 use v1::queue_service_client::QueueServiceClient;

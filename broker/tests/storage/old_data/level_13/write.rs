@@ -102,8 +102,8 @@ async fn write_lost_cluster(root: &Path) -> i64 {
     until_ms
 }
 
-/// Makes a topic replicate through the bucket. Also leaves a transfer object there, as a lost
-/// cluster of several brokers would.
+/// Makes a topic replicate through the bucket. Also leaves a transfer object (batches on their way
+/// to followers) in the bucket, as a lost cluster of several brokers would.
 async fn use_bucket_transport(harness: &mut Harness, root: &Path) {
     let request = message!(UpdateTopicRequest {
         topic: message!(Topic { name: "kept" }),

@@ -38,7 +38,8 @@ async fn a_failed_lookup_announces_the_requested_start_and_not_offset_0() {
         records
     });
     harness.producer.produce(request).await.unwrap();
-    // A compacted topic has gaps, so the lookup of its last record must read this file.
+    // Empty the segment file, so that reading it fails. In a compacted topic some offsets have no
+    // record, so the broker must read this file to find the last record.
     std::fs::write(segment(&harness), []).unwrap();
 
     let last = position(v1::position::Position::LastN(1));
@@ -109,7 +110,8 @@ async fn a_pause_that_names_a_deleted_topic_applies_to_the_others() {
         message!(TopicPartitions { topic: "paused" }),
     ];
     member.send(ClientMessage::Pause(v1::ConsumePause { partitions }));
-    // The response to a commit shows that the pause was processed.
+    // The broker handles a stream's messages in order. So the response to this commit shows that
+    // the broker has handled the pause.
     member.commit().await;
     for topic in ["paused", "read"] {
         harness.produce(topic, 0, &[topic]).await;

@@ -74,8 +74,8 @@ async fn only_a_librdkafka_producer_whose_offsets_are_missing_is_disconnected() 
     let started = Instant::now();
     assert_eq!(searching.call(2, &find).await.error_code, 0);
     // The broker must have delayed the FindCoordinator response by over a second. After the
-    // response, librdkafka opens a new connection. That makes it look for the group's coordinator
-    // again, but only if its last FindCoordinator request is over a second old.
+    // response, librdkafka opens a new connection. Opening it makes librdkafka look for the group's
+    // coordinator again, but only if its last FindCoordinator request is over a second old.
     assert!(started.elapsed() > Duration::from_secs(1));
 
     let stored = kafka.call(3, &offsets).await;

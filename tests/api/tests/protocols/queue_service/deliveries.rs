@@ -58,8 +58,9 @@ async fn a_record_that_has_used_half_its_deliveries_is_to_run_alone(mut harness:
     }
 }
 
-/// A worker starts a job that must run alone once its stream is drained. If that job crashes it,
-/// every record that the stream has locked fails.
+/// Some jobs must run alone, because they may crash their worker. Before such a job, the worker
+/// drains its stream, which stops further deliveries. A crash fails every record that the stream
+/// has locked. So a drained stream must hold no lock on a record that it has not delivered.
 async fn a_drained_stream_has_locked_only_the_records_that_it_delivered(mut harness: Harness) {
     let settings = message!(QueueSettings {
         backoff_ms: 0,
@@ -72,7 +73,9 @@ async fn a_drained_stream_has_locked_only_the_records_that_it_delivered(mut harn
     let broker = harness.broker.facade();
     let key = broker.group_key("", "jobs").unwrap();
     let mut redeliveries = 0;
-    // The records now come one at a time, so a drain usually interrupts the fetch of another.
+    // Each record has used half of its delivery limit, so the broker now delivers the records one
+    // at a time. A drain request therefore usually arrives while the broker is fetching the next
+    // record.
     for _ in 0..20 {
         let (requests, mut responses) = receive(&harness, "jobs", 32).await.unwrap();
         let mut response = next(&mut responses).await;

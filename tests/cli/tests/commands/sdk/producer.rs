@@ -51,8 +51,8 @@ async fn check_fails_alone(
 async fn records_without_a_key_fail_alone_in_a_compacted_topic() {
     let mut topic = TopicConfig::default();
     topic.set_cleanup_policy(CleanupPolicy::Compact);
-    // Spoil every third record. The batch is then split into more pieces than a partition may have
-    // batches in flight.
+    // Make every third record invalid. The producer must then split the batch into many smaller
+    // batches, more than it may have in flight for one partition.
     let bad = Vec::from_iter((0..100).step_by(3));
     let spoil = |record: &mut ProducerRecord| record.key = None;
     check_fails_alone(topic, Compression::None, &bad, "KEY_REQUIRED", spoil).await;
