@@ -330,8 +330,8 @@ fn with_count_hint(failure: Failure, session: &Session) -> Failure {
     }
 }
 
-/// Warns if the broker has no quorum. It stays readable, but cannot know whether another broker has
-/// newer records.
+/// Warns if the broker has no quorum. Such a broker still serves reads, but cannot know whether
+/// another broker has newer records.
 async fn warn_without_quorum(client: &Client, session: &Session) {
     const TIMEOUT: Duration = Duration::from_secs(2);
     if let Ok(Ok(cluster)) = tokio::time::timeout(TIMEOUT, client.admin().cluster()).await

@@ -17,7 +17,8 @@ use crate::units::pluralize;
 /// Before logins become required, the command lists the anonymous clients that have called within
 /// this time.
 const RECENT_MS: i64 = 3_600_000;
-/// Time to wait for the brokers to fetch a new issuer's keys. It is just over their own timeout.
+/// Time to wait for the brokers to fetch a new issuer's keys. It is slightly longer than the
+/// brokers' own timeout for that fetch.
 const KEYS_TIMEOUT: Duration = Duration::from_secs(6);
 const KEYS_POLL_INTERVAL: Duration = Duration::from_millis(100);
 

@@ -71,7 +71,7 @@ fn truncate(text: String) -> String {
 }
 
 /// Returns the key that identifies and orders a finding. `kubectl get` shows only the first
-/// finding, so a backlog sorts after the findings that may be its cause.
+/// finding, so `TIER_BACKLOG` sorts after the findings that may explain the backlog.
 fn finding_key(finding: &Finding) -> (Severity, bool, &str, &str) {
     let is_backlog = finding.reason == "TIER_BACKLOG";
     (
@@ -85,8 +85,8 @@ fn finding_key(finding: &Finding) -> (Severity, bool, &str, &str) {
 /// Returns the findings to write to the status: `old` if `current` has the same severities, reasons
 /// and subjects, otherwise `current`. Messages contain durations and byte counts, so keeping their
 /// text up to date would rewrite the status constantly. A finding about lost records is the
-/// exception: its remedy is a command that clears only the losses up to a given revision. After a
-/// further loss, the status must therefore show the new command.
+/// exception: its remedy is a command that clears only the losses up to a given metadata revision.
+/// After a further loss, the status must therefore show the new command.
 pub(super) fn findings_to_publish(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
     let is_same = |(old, new): (&Finding, &Finding)| {
         finding_key(old) == finding_key(new) && (old.reason != "DATA_LOSS_POSSIBLE" || old == new)

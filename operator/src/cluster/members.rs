@@ -133,8 +133,8 @@ pub(super) fn reclaimable_slots<'a>(
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
     // If a broker has left, delete its claim only after the StatefulSet has shrunk, because the
-    // StatefulSet would recreate the claim. If a volume is empty, delete its claim at once, because
-    // only a running broker can confirm that its volume is empty.
+    // StatefulSet would recreate the claim. If a volume is empty, delete its claim at once, while
+    // its pod still runs, because only a running broker can confirm that its volume is empty.
     let surplus = surplus.iter().filter(|slot| {
         has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
     });

@@ -153,8 +153,8 @@ fn check_namespaces(group: &ConsumerGroup, actual: &v1::Queue) -> Result<(), Rea
     ))
 }
 
-/// Fails if an older resource declares the same queue. The oldest wins, because two would revert
-/// each other's settings.
+/// Fails if an older resource declares the same queue. The oldest wins, because two resources would
+/// revert each other's settings.
 fn check_conflict(
     context: &Context,
     group: &ConsumerGroup,

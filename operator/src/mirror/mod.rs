@@ -1,6 +1,6 @@
 //! The Mirror controller. The Mirrors of a Cluster share one Secret, so they are reconciled
-//! together. The Secret has an entry for each Mirror, which also shows when a Mirror has been
-//! deleted. So no finalizer is needed.
+//! together. The Secret has an entry for each Mirror. An entry without a Mirror resource shows that
+//! the resource was deleted, so no finalizer is needed.
 
 mod converge;
 mod promotion;

@@ -37,7 +37,8 @@ impl SourcesSecret {
         Ok(SourcesSecret(texts.collect()))
     }
 
-    /// Returns the names of the sources whose resource is not among `mirrors`, or was recreated.
+    /// Returns the names of the sources in the Secret whose Mirror was deleted. Such a Mirror is
+    /// missing from `mirrors`, or was recreated with a new UID.
     pub(super) fn deleted_mirrors(&self, mirrors: &[&Mirror]) -> Vec<String> {
         let deleted = self.0.iter().filter_map(|(key, uid)| {
             let name = key.strip_suffix(UID_SUFFIX)?;

@@ -35,7 +35,9 @@ pub(super) async fn clear(args: Args, session: &Session) -> Outcome {
     if selected.selected_count > 0 && !args.confirm.dry_run {
         let question = format!("clear {}?", pluralize(selected.selected_count, "finding"));
         session.ui.confirm(&question, args.confirm.yes)?;
-        // The revision of the printed list protects events that happen while the prompt waits.
+        // A new event, such as another loss of records, may occur while the prompt waits. Pass the
+        // metadata revision of the printed list, so that the broker keeps every finding with an
+        // event that the user has not seen.
         let cleared = admin.clear_findings(topic.as_deref(), selected.revision);
         selected = cleared.await.map_err(failed)?;
         let count = pluralize(selected.selected_count, "finding");
@@ -53,7 +55,7 @@ pub(super) async fn clear(args: Args, session: &Session) -> Outcome {
 #[derive(Serialize)]
 struct FindingList {
     findings: Vec<FindingView>,
-    /// The number of selected findings that the broker has not listed.
+    /// The number of findings that match the request, but that the broker has left out of its list.
     omitted: i64,
     revision: i64,
 }

@@ -204,7 +204,9 @@ async fn partition_views(admin: &Admin, partitions: Vec<GroupPartition>) -> Vec<
         .filter(|it| it.lag.is_none() && it.error.is_none())
     {
         if !gaps.contains_key(&view.topic) {
-            // The count is an upper bound, so it is still true if the gaps are unknown.
+            // A gap is a range of offsets that was skipped after a loss of records, so it does not
+            // count as unread. If the request for the gaps fails, assume none: `unread_max` is then
+            // higher, but still a correct upper bound.
             let found = admin.topic_gaps(&view.topic).await.unwrap_or_default();
             gaps.insert(view.topic.clone(), found);
         }

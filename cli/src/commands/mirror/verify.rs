@@ -12,7 +12,8 @@ use crate::session::Session;
 use crate::terminal::inline;
 use crate::units::{format_count, pluralize};
 
-/// After this many errors in a row, the other partitions are skipped. Each could take a full timeout.
+/// After this many errors in a row, the other partitions are skipped. Checking each of them could
+/// take a full timeout.
 const CONSECUTIVE_ERRORS_MAX: usize = 3;
 
 #[derive(Debug, clap::Args)]

@@ -46,7 +46,9 @@ pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> 
     let partitions = admin.list_partitions(TOPIC).await.map_err(&to_failure)?;
     let gaps = admin.topic_gaps(TOPIC).await.map_err(&to_failure)?;
     let ends = partitions.iter().filter_map(|it| {
-        // No batch follows a gap at the end of the log.
+        // The log may end with a gap (offsets that were skipped after a loss of records). The
+        // consumers would receive no batch for those offsets, so wait only until they reach the
+        // start of that gap.
         let last_gap = gaps.of(it.partition).last();
         let last_gap = last_gap.filter(|gap| gap.end == it.high_watermark);
         let end = last_gap.map_or(it.high_watermark, |gap| gap.start);

@@ -39,7 +39,8 @@ pub(super) async fn preview(
     if let Some(effect) = deletion_effect(&current, &updated) {
         session.ui.note(message(&effect));
         if let Some(count) = count_deleted(admin, &before, updated.into()).await {
-            // Without a terminal, go ahead without `--yes`, because released scripts rely on that.
+            // Without a terminal, go ahead without `--yes`, because earlier releases did, and
+            // users' scripts rely on that.
             if yes || !session.ui.can_prompt() {
                 session.ui.note(count);
             } else {

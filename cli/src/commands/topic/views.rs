@@ -165,7 +165,8 @@ pub(super) struct TopicDescription {
     #[serde(skip_serializing_if = "Option::is_none")]
     mirror: Option<String>,
     partitions: Vec<PartitionView>,
-    /// The gaps that the logs still have.
+    /// The gaps (ranges of offsets that were skipped after a loss of records) that are still within
+    /// the partitions' logs.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gaps: Vec<GapView>,
 }
@@ -193,7 +194,8 @@ struct PartitionView {
     segments: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     compaction: Option<CompactionView>,
-    /// The offsets in the log that lie in no gap.
+    /// The number of offsets in the log, not counting those that were skipped after a loss of
+    /// records.
     #[serde(skip)]
     offset_count: Option<i64>,
 }

@@ -52,7 +52,8 @@ pub(super) struct ClusterView {
     pub(super) warnings: Vec<WarningView>,
     /// The merged findings of all brokers that responded.
     pub(super) health: Option<HealthView>,
-    /// The operator's own findings, which are merged into `health`.
+    /// The health problems that the operator reports, as opposed to the brokers. They are merged
+    /// into `health`.
     #[serde(skip)]
     pub(super) operator_findings: Vec<Finding>,
     /// The reason why `health` is `None`.

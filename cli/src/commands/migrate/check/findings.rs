@@ -1,4 +1,5 @@
-//! Collects findings. Equal findings about many topics or brokers are merged into one.
+//! Collects the findings: the problems that the check has found in the source cluster. If many
+//! topics or brokers have the same problem, they share one finding.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
