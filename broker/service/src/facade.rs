@@ -302,8 +302,8 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         .expect("the work does not panic and is not cancelled")
 }
 
-/// Runs blocking work once it has a permit. The thread holds the permit, because it keeps running
-/// even if the request is cancelled.
+/// Runs blocking work on a thread, once a permit is available. The thread keeps running even if the
+/// request is cancelled, so the thread, and not the request, holds the permit.
 pub async fn blocking_with_permit<T: Send + 'static>(
     permits: Arc<Semaphore>,
     work: impl FnOnce() -> T + Send + 'static,

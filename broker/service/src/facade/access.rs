@@ -44,8 +44,8 @@ impl Broker {
         if allowed {
             return Ok(());
         }
-        // The user may have been deleted, with its rules, after the caller checked the session.
-        // Report that instead of a missing permission.
+        // The user may have been deleted, with its rules, after the caller checked the session. In
+        // that case, report a revoked login instead of a missing permission.
         if let Err(revoked @ LoginError::Revoked) = self.check_identity(&identity) {
             return Err(revoked.into());
         }

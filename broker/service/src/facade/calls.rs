@@ -151,9 +151,10 @@ impl Broker {
         else {
             return Err(TransactionError::Unavailable);
         };
-        // A read-only partition's leader may skip the marker instead of writing it. Then nothing
-        // was replicated, so no follower has confirmed that this broker still leads. A valid lease
-        // is no proof of that either (ADR 37). So confirm the leader epoch with the quorum.
+        // Normally, the replication of a marker proves that this broker still leads. But the leader
+        // of a read-only partition may skip the marker, and then no follower confirms anything. A
+        // valid lease is no proof of leadership either (ADR 37). So after a skip, confirm the
+        // leader epoch with the quorum.
         let is_confirmed = skipped_in.is_none()
             || (Box::pin(self.metadata.confirm_image_shared()).await
                 && self.image().partition(key).map(|it| it.leader_epoch) == skipped_in);

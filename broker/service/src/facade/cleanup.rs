@@ -20,8 +20,8 @@ impl Broker {
         validate_only: bool,
     ) -> Result<bool, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // No metadata command starts a pause; commands only end one. So if even a stale image shows
-        // no pause, there is none.
+        // No metadata command starts a pause; commands only end one. So if this broker's metadata
+        // shows no pause, there is none, even if that metadata is out of date.
         let was_paused = self.image().is_cleanup_paused();
         if was_paused && !validate_only {
             self.metadata

@@ -7,7 +7,8 @@ use crate::runtime::auth::Principal;
 use crate::runtime::metrics::{TrafficCause, rack_of};
 
 impl Broker {
-    /// Counts a produce request on arrival, because a rejected one has crossed the network too.
+    /// Counts the bytes of a produce request. Call it when the request arrives, because a request
+    /// that is later rejected has crossed the network too.
     pub fn observe_received(&self, principal: &Principal, bytes: usize) {
         self.observe_client(TrafficCause::Produce, principal, bytes);
     }

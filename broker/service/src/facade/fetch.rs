@@ -155,8 +155,9 @@ impl ReadTotals {
         traffic
     }
 
-    /// Returns the totals without the records that decoding has omitted: those before the read
-    /// position, and those that did not fit. The byte count is reduced in proportion.
+    /// Returns the totals without the records that decoding has omitted. Decoding omits the records
+    /// before the read position, and those that do not fit into the response. The byte count is
+    /// reduced in proportion.
     fn only_decoded(self, reads: &[PartitionRead]) -> ReadTotals {
         let count = |read: &PartitionRead| match &read.fetched.result {
             Ok(Payload::Records(records)) => records.len() as u64,

@@ -187,8 +187,9 @@ impl Broker {
         }
         let (mut visible, mut after) = (Vec::new(), after.cloned());
         loop {
-            // The groups that the caller may not see are filtered out afterwards, and other tenants
-            // may have many. So request large pages even if `max` is small, to need few rounds.
+            // The list also has groups that the caller may not see, such as those of other tenants.
+            // They are filtered out afterwards, and there may be many. So request large pages even
+            // if `max` is small, which saves requests.
             let wanted = max.max(LIST_PAGE_SIZE_MAX);
             let groups = self
                 .all_groups(principal, namespace, after.as_ref(), wanted)

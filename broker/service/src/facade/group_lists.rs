@@ -34,7 +34,8 @@ pub struct SampledLags {
 }
 
 impl Broker {
-    /// Lists up to `max` visible groups per coordinator, whose keys contain `filter`.
+    /// Lists the groups that the caller may see and whose keys contain `filter`. Returns at most
+    /// `max` groups per coordinator.
     #[boxed]
     pub async fn list_reachable_groups(
         &self,

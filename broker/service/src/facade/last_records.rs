@@ -28,8 +28,8 @@ impl Default for SearchPermits {
 }
 
 impl Broker {
-    /// Whether compaction, transactions, a loss or a mirror's source may have left offsets without a
-    /// record.
+    /// Whether some offsets of the partition may have no record. Compaction, transactions and a
+    /// loss of records leave such offsets, and a mirror copies them from its source.
     pub(super) fn may_have_gaps(&self, key: PartitionKey) -> bool {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic));
@@ -231,7 +231,9 @@ mod tests {
 
     use super::*;
 
-    /// Returns a log of fillers and of dense and filtered batches, and the offsets of its records.
+    /// Returns a random log, and the offsets of its records. The log mixes complete batches,
+    /// batches from which some records were removed, and fillers (batches that stand for removed
+    /// offsets).
     fn random_log(rng: &mut StdRng) -> (Vec<Batch>, Vec<Offset>) {
         let (mut log, mut offsets, mut end) = (Vec::new(), Vec::new(), Offset::ZERO);
         for _ in 0..rng.random_range(1..30) {

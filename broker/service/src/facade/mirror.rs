@@ -162,8 +162,8 @@ impl Broker {
         partition: u32,
     ) -> Result<v1::VerifyMirrorResponse, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // Write the audit entry first, because even a cancelled call has read records. Only the
-        // names of existing mirrors and topics are logged.
+        // Write the audit entry before the verification, because the call reads records even if it
+        // is cancelled later. Only the names of existing mirrors and topics are logged.
         if self
             .image()
             .linked_topics(name)
@@ -196,8 +196,9 @@ impl Broker {
         } = request;
         check_patterns(topics)?;
         let promotion = self.until_draining(Box::pin(async {
-            // A promotion that accepts loss reads no records, so it needs no permit. It must not
-            // wait behind calls that hang on the lost source.
+            // A promotion that accepts a loss of records reads no records, so it needs no permit.
+            // It is used when the source is gone, and must not wait behind calls that hang on that
+            // source.
             let permits = &self.shared.mirror_permits.promotions;
             let _permit = if *accepts_loss {
                 None
@@ -280,8 +281,8 @@ impl Broker {
         let image = self.image();
         let level = command.feature_level();
         if image.feature_level() < level {
-            // Raising the feature level rules out a downgrade. Try the command on a copy of the
-            // image first, so that one that fails or has no effect raises nothing.
+            // Raising the feature level rules out a downgrade. So try the command on a copy of the
+            // metadata first, and leave the level as it is if the command fails or has no effect.
             let mut raised = preview(&image, &Command::RaiseFeatureLevel { level })?;
             if raised.apply(&command)? == Applied::NoChange {
                 return Ok(());

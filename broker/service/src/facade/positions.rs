@@ -54,12 +54,12 @@ impl Broker {
     }
 
     /// Whether another broker may have taken over a partition, although this broker's metadata
-    /// still shows itself as the leader.
+    /// still names this broker as the leader.
     pub fn may_be_deposed(&self, key: PartitionKey) -> bool {
         let has_followers = |partition: &Partition| partition.replicas.len() > 1;
         !self.session.has_lease(self.clock.now().monotonic_ms)
-            // If there is no quorum, no other broker can have been elected. Do not count as deposed
-            // then, so that the last surviving broker can still serve reads.
+            // Without a quorum, no other broker can have been elected. So this broker does not
+            // count as deposed in that case, and the last surviving broker can still serve reads.
             && *self.quorum_contact.borrow() != QuorumConnectivity::NoQuorum
             && self.image().partition(key).is_some_and(has_followers)
     }
@@ -83,9 +83,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Runs a timestamp lookup on a blocking thread, and passes it the number of bytes that it may
-    /// use for decompression. That number must cover any batch that has passed validation, so it is
-    /// large. Therefore only one lookup runs at a time.
+    /// Runs a timestamp lookup on a blocking thread, and tells the lookup how many bytes it may use
+    /// for decompression. That allowance is large, because it must suffice for any batch that has
+    /// passed validation. Therefore only one lookup runs at a time.
     pub(super) fn run_time_lookup<T, F>(
         &self,
         lookup: F,

@@ -75,7 +75,7 @@ pub struct ProduceResult {
     pub result: Result<Outcome, BrokerError>,
 }
 
-/// The result of those records of a [`RecordsRequest`] that went to one partition.
+/// A [`RecordsRequest`] spreads its records over partitions. This is the result for one partition.
 pub struct PartResult {
     /// The records' indexes in the request, in ascending order.
     pub indexes: Vec<usize>,

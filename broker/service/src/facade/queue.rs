@@ -45,8 +45,8 @@ impl Broker {
             Box::pin(self.confirm_image()).await?;
         }
         let coordinator = self.coordinator_of(group);
-        // A call to a hung coordinator would never fail. Give up once another broker has replaced
-        // it.
+        // A call to a hung coordinator would never fail. So give up once another broker has become
+        // the coordinator.
         let replaced = async {
             loop {
                 sleep(QUEUE_REFRESH_INTERVAL).await;
@@ -71,8 +71,8 @@ impl Broker {
         }
     }
 
-    /// Requests the end offset of `epoch` and the log's recent epochs from the partition's leader,
-    /// which must have `leader_epoch`.
+    /// Asks the partition's leader for the end offset of `epoch` and for the log's recent epochs.
+    /// The leader's current epoch must be `leader_epoch`.
     async fn epoch_end(
         &self,
         route: &Route,

@@ -151,7 +151,8 @@ impl Broker {
         (fetched, memory)
     }
 
-    /// Like [`Broker::read_for`], for a caller that discards some records and charges for the rest.
+    /// Like [`Broker::read_for`], but does not charge the client's quota. The caller discards some
+    /// of the records, and charges the quota for the rest itself.
     pub(super) async fn read_uncharged(
         &self,
         principal: &Principal,

@@ -1,4 +1,5 @@
-//! Lists and clears the findings about past events, which the metadata stores.
+//! Lists and clears recorded findings. These are health findings about past events, such as a loss
+//! of records, and the metadata keeps them until an administrator clears them.
 
 use headwater_boxed::boxed;
 use headwater_core::ids::{Revision, TopicId};
@@ -11,7 +12,8 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::FindingReason;
 
-/// Maximum number of findings in a response. The losses of one topic always fit.
+/// Maximum number of findings in a response. A partition has at most one finding about lost
+/// records, so this limit fits all such findings of the largest topic.
 const LISTED_MAX: usize = TOPIC_PARTITIONS_MAX as usize;
 
 impl Broker {
@@ -22,7 +24,8 @@ impl Broker {
         request: v1::ClearFindingsRequest,
     ) -> Result<v1::ClearFindingsResponse, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // A stale image may lack findings, and would report that there is nothing to clear.
+        // Bring this broker's metadata up to date first. Outdated metadata may lack findings, and
+        // the call would then wrongly report that there is nothing to clear.
         if !self.metadata.confirm_image().await {
             return Err(BrokerError::NoQuorum);
         }
@@ -42,7 +45,9 @@ impl Broker {
             let command = Command::ClearFindings(ClearFindings { revision, topic });
             self.metadata.propose_idempotent(command).await?;
             self.audit_change(principal, "ClearFindings");
-            // An event may have been recorded before the command, and have kept its finding.
+            // The command clears only findings whose last event is at or before `revision`. A
+            // selected finding survives if another event has been added to it meanwhile. So read
+            // the findings again, and report only those as cleared that are gone.
             newer = self.image().recorded_findings(topic);
             newer.sort_by_key(|finding| finding.key);
             selected.retain(|it| newer.binary_search_by_key(&it.key, |new| new.key).is_err());
@@ -57,8 +62,9 @@ impl Broker {
     }
 }
 
-/// A revision that the cluster has not reached is rejected. It would cover events that the caller
-/// cannot have seen.
+/// Returns the metadata revision up to which the caller has seen the findings. Rejects a revision
+/// that the cluster has not reached yet, because clearing up to it could remove events that the
+/// caller has never seen.
 fn last_seen_revision(
     request: &v1::ClearFindingsRequest,
     image: &Image,

@@ -22,7 +22,8 @@ impl Broker {
         }
     }
 
-    /// Returns the copies of these partitions on all live brokers, for an unclean election.
+    /// Asks all live brokers to describe the logs that they hold for these partitions. An unclean
+    /// election uses the result to choose the best copy.
     pub(super) async fn live_copies(
         &self,
         image: &Image,

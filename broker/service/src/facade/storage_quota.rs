@@ -19,8 +19,8 @@ pub(super) type StorageUsage = ArcSwap<Sample>;
 pub(super) struct Sample {
     /// The namespaces that have a quota.
     pub(super) namespaces: Vec<TenantUsage>,
-    /// The topics that accept no records because their namespace's quota is used up, each with that
-    /// quota.
+    /// The topics that accept no records because their namespace has used up its storage quota. The
+    /// value is the size of that quota.
     full_topics: HashMap<TopicId, usize>,
 }
 

@@ -42,7 +42,8 @@ impl TopicGrowth {
     }
 }
 
-/// Each broker's part of each topic's rate, for the brokers that have responded.
+/// For each broker that has responded, the offsets per second that each topic gains in the
+/// partitions that this broker leads.
 pub struct TopicRates(BTreeMap<BrokerId, BTreeMap<TopicId, f64>>);
 
 impl TopicRates {

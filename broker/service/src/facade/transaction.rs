@@ -205,9 +205,9 @@ impl Broker {
         Ok(description)
     }
 
-    /// Returns the open transaction of a transactional id, if it is still waiting to commit
-    /// offsets. That is so if the transaction has added a group, but has sent no offsets to the
-    /// group's current coordinator. The caller must already have authorised access to the id.
+    /// Returns the open transaction of a transactional id, if the transaction has added a group but
+    /// has sent no offsets to the group's current coordinator yet. The caller must already have
+    /// authorised access to the id.
     #[boxed]
     pub async fn transaction_awaiting_offsets(
         &self,

@@ -52,7 +52,8 @@ pub fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) -> BoxFu
             let log_ends = remote.all_log_ends(&*parts.replicas).await;
             let image = parts.metadata.image();
             let now = parts.clock.now();
-            // Without a lease, another broker may already be the coordinator.
+            // Skip the backup if this broker has no lease, because another broker may already be
+            // the coordinator. Also skip it if the cluster no longer owns the tier.
             if tier.state.has_lost_ownership() || !parts.session.has_lease(now.monotonic_ms) {
                 continue;
             }

@@ -97,8 +97,10 @@ impl DriverTask {
             let capacity = self.driver.capacity();
             tokio::select! {
                 Some(query) = queries.recv(), if capacity > 0 => {
-                    // The notification below waits for the reconciler, but a commit must not miss
-                    // a loss that is already in this broker's metadata.
+                    // The topology tells the coordinator which partitions have lost records, and an
+                    // offset commit must take every known loss into account. `topology.changed()`
+                    // below fires only after the reconciler has applied the new metadata, which may
+                    // be too late. So refresh the topology before each round of queries.
                     self.refresh_topology();
                     let more = std::iter::from_fn(|| queries.try_recv().ok());
                     for query in std::iter::once(query).chain(more).take(capacity) {
@@ -141,7 +143,8 @@ impl DriverTask {
         self.inputs.extend(cancelled.map(input));
     }
 
-    /// Passes the newest topology to the coordinator. One that is loaded later starts with it.
+    /// Passes the newest topology (the topics, settings and losses from the metadata) to an active
+    /// coordinator. An inactive coordinator gets the topology when it is loaded.
     fn refresh_topology(&mut self) {
         if self.driver.is_active() {
             let input = Input::Topology(self.topology());

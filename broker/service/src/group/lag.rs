@@ -132,8 +132,8 @@ async fn list_positions(coordinators: &Groups, parts: &MonitorParts) -> Vec<Posi
             let Some(mut group) = group else { continue };
             match group.add_unstarted(coordinators, &image).await {
                 Ok(()) => groups.push(group),
-                // Skip this coordinator's other groups, because each request would wait for it to
-                // start.
+                // The coordinator is not running. Skip its remaining groups, because the request
+                // for each group would wait for the coordinator to start.
                 Err(Rejection::NotCoordinator) => break,
                 Err(_) => {}
             }
@@ -211,8 +211,8 @@ fn sample_groups(
             Some(queue) => queue.topic_lags(logs, now_ms),
             None => topic_lags(group, logs, now_ms),
         };
-        // Report all of a group's topics or none. A part of them would be mistaken for its whole
-        // lag.
+        // The number of metric series is limited. Report either all topics of a group or none,
+        // because the lag of only some topics would be mistaken for the group's whole lag.
         if lags.len() + totals.len() <= GROUP_SERIES_MAX {
             lags.extend(totals.into_iter().filter_map(|(id, lag)| {
                 let name = GroupTopic {

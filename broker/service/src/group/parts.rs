@@ -51,7 +51,7 @@ pub struct MonitorParts {
 #[tonic::async_trait]
 pub trait RecordEnds: Send + Sync {
     /// Returns the offset after the partition's last record, or the high watermark if the partition
-    /// has no records. Returns `None` if every offset has a record, if a transaction is open, or if
-    /// the leader does not respond.
+    /// has no records. Returns `None` if no lookup is needed because every offset has a record.
+    /// Also returns `None` if a transaction is open, or if the leader does not respond.
     async fn record_end(&self, key: PartitionKey) -> Option<Offset>;
 }

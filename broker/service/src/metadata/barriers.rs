@@ -1,5 +1,5 @@
 //! Limits the rate of barriers. A barrier is a metadata entry that a broker commits to make sure
-//! that its image is current.
+//! that its own copy of the metadata is up to date.
 
 use tokio::time::Instant;
 

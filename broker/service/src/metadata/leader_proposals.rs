@@ -1,5 +1,5 @@
-//! Sends the requests of this broker's partition leaders to the quorum: ISR changes, and
-//! reservations of offsets for new records.
+//! Sends the requests of this broker's partition leaders to the quorum. A leader requests ISR
+//! changes, and it reserves offsets in the metadata before it gives them to new records.
 
 use futures::future::BoxFuture;
 use headwater_core::metadata::Applied;
@@ -7,8 +7,8 @@ use headwater_core::metadata::Applied;
 use super::MetadataHandle;
 use crate::storage::replication::SharedProposals;
 
-/// Proposes queued changes until the future is dropped. Failed proposals are not retried here,
-/// because partition leaders request an undecided change again.
+/// Proposes queued changes until the future is dropped. A failed proposal is not retried here,
+/// because a partition's leader repeats its request until the quorum has decided on it.
 pub fn run<'a>(proposals: &'a SharedProposals, metadata: &'a MetadataHandle) -> BoxFuture<'a, ()> {
     Box::pin(async move {
         loop {

@@ -77,8 +77,8 @@ fn conflict_finding(image: &Image, conflict: &Conflict, topic: &str, own_id: Bro
     if !conflict.is_removed {
         return Finding::new(FindingReason::TruncationRefused, subject, message);
     }
-    // The finding suggests moving the partition to this broker. A move must keep the number of
-    // replicas, so this broker replaces the last one.
+    // The finding suggests a command that moves the partition to this broker. A move must keep the
+    // number of replicas, so put this broker first in the list, and drop the last replica.
     let current = image.partition(conflict.key).map(Partition::final_replicas);
     let current = current.unwrap_or_default();
     let others = current.iter().filter(|id| **id != own_id);

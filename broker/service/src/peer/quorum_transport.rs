@@ -112,8 +112,9 @@ impl Transport {
                         }
                         if expiry <= Instant::now() {
                             has_expired = true;
-                            // The call returns once the peer has read all messages, so the next
-                            // stream overtakes none.
+                            // End the stream, and wait for the `deliver` call to return. It returns
+                            // once the peer has read all messages, so the messages of the next
+                            // stream cannot arrive before those of this stream.
                             drop(sender);
                             return std::future::pending().await;
                         }

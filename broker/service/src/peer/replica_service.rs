@@ -209,7 +209,8 @@ impl RemoteBrokers<'_> {
         dirs
     }
 
-    /// Returns the copies that these brokers hold. Fails unless all of them respond.
+    /// Asks each of `brokers` to describe its logs of the partitions `keys`. Fails unless all of
+    /// these brokers respond.
     pub(crate) async fn copies(
         self,
         brokers: Vec<BrokerId>,

@@ -109,7 +109,8 @@ impl Principal {
         self.is_direct
     }
 
-    /// Returns this principal with the rack that its request names. An empty or overlong one is ignored.
+    /// Returns this principal with `rack` as the client's rack. An empty or overlong `rack` is
+    /// ignored.
     pub fn with_rack(mut self, rack: &str) -> Principal {
         if (1..=CLIENT_RACK_BYTES_MAX).contains(&rack.len()) {
             self.rack = Some(rack.into());

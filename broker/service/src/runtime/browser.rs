@@ -35,8 +35,9 @@ pub fn host(request: &Parts, is_allowed: impl FnOnce(&str) -> bool) -> Option<Ho
     }
 }
 
-/// Whether the request comes from a page at the same address. `same-site` is not enough, because it
-/// covers every port of localhost.
+/// Whether the request comes from a page at the same address. The value `same-site` of the header
+/// `Sec-Fetch-Site` is not enough, because browsers also send it for a page on another port of
+/// localhost.
 pub fn is_same_origin(request: &Parts) -> bool {
     if let Some(site) = header(request, "sec-fetch-site") {
         return site == "same-origin";

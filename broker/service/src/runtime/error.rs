@@ -118,8 +118,8 @@ pub enum BrokerError {
         cause: Box<BrokerError>,
         stored_partitions: Vec<u32>,
     },
-    /// A `Poll` client's member has expired or was replaced. `Poll` reports this only as a warning,
-    /// because the client need not do anything to join again.
+    /// The group member of a `Poll` client has expired or was replaced. `Poll` reports this only as
+    /// a warning, because the client need not do anything to join again.
     #[error("member {member:?} {problem}")]
     Membership {
         reason: Reason,

@@ -60,7 +60,8 @@ pub const GROUP_REBALANCES_PER_WINDOW_MAX: u64 = 30;
 /// Maximum number of reported group findings.
 pub const GROUP_FINDINGS_MAX: usize = 100;
 
-/// Time for which a finding reports that a queue's unfinished records were removed from the log.
+/// If a queue's unfinished records are removed from the log, a health finding reports the removal
+/// for this long.
 pub const QUEUE_REMOVAL_REPORT: Duration = Duration::from_secs(3_600);
 /// Maximum number of queues on one page of a list. Each queue's backlog needs a lookup in all of
 /// its partitions.
@@ -76,7 +77,8 @@ pub const DEAD_LETTER_HEADERS_BYTES: u32 = 4 << 10;
 pub const REDRIVE_RECORDS_MAX: u64 = 10_000;
 /// A call of `Redrive` starts no append after this long, so that it ends before its client's timeout.
 pub const REDRIVE_TIME_MAX: Duration = Duration::from_secs(2);
-/// Size of the dead letters that a redrive reads at once, and may repeat if it is interrupted.
+/// A redrive reads this many bytes of dead letters at once. If it is interrupted, the next redrive
+/// may append the letters of that read again.
 pub const REDRIVE_READ_BYTES: usize = 256 << 10;
 
 /// HTTP/2 window of one stream on the internal listener. A stalled stream holds this much of its
@@ -248,8 +250,8 @@ pub const PRESSURE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// A socket read of at least this size makes a connection's buffers grow, so the connection then
 /// counts as having large buffers.
 pub const LARGE_READ_BYTES: usize = 4 << 10;
-/// When memory is nearly full, the broker closes connections. It leaves each tenant at least this
-/// many with large buffers, and as many without.
+/// When memory is nearly full, the broker closes connections. Each tenant keeps at least this many
+/// connections with large buffers, and the same number of connections with small buffers.
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;
@@ -350,7 +352,7 @@ pub const FORWARD_GROUP_REQUEST_BYTES_MAX: usize = 32 << 20;
 pub const LEADER_WAIT: Duration = Duration::from_secs(15);
 /// Polling interval during [`LEADER_WAIT`].
 pub const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Delay before a unary call repeats a request that has met a failover.
+/// Delay before a unary call retries a request that failed because of a failover.
 pub const FAILOVER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// Default number of records in a `Poll` response, as for Kafka's `max.poll.records`.
 pub const POLL_RECORDS_DEFAULT: usize = 500;
@@ -359,7 +361,8 @@ pub const POLL_WAIT_DEFAULT: Duration = Duration::from_secs(5);
 /// Default time that a `Poll` client may spend between two calls. A crashed member also keeps its
 /// partitions for this long.
 pub const POLL_PROCESSING_MS_DEFAULT: u32 = 60_000;
-/// Minimum size of a `Poll`'s read. The size that `max_records` records need is only an estimate.
+/// `Poll` estimates how many bytes it must read to get `max_records` records. The estimate may be
+/// too low, so it reads at least this many bytes.
 pub const POLL_READ_BYTES_MIN: usize = 16 << 10;
 /// Maximum number of partitions for which a `Poll` response has a warning.
 pub const POLL_WARNINGS_MAX: usize = 16;
@@ -612,8 +615,10 @@ pub const REPEATED_LOG_INTERVAL: Duration = Duration::from_secs(30);
 /// Backoff before reconnecting to an unreachable broker.
 pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 
-/// A stream of quorum messages is replaced after this time. A proposal needs a new stream, so a
-/// leader that accepts none must also lose its followers' responses, and with them its leadership.
+/// A broker replaces its stream of quorum messages after this time. The purpose is to depose a
+/// quorum leader that accepts no new streams, for example behind a draining proxy. Each proposal
+/// needs a new stream, so such a leader blocks all changes through its followers. Once the
+/// followers replace their streams, it stops receiving their responses, and loses its leadership.
 pub const QUORUM_STREAM_LIFETIME: Duration = Duration::from_secs(5);
 
 /// Attempts to reconnect to a broker without a message for it. They last an election timeout.
@@ -677,7 +682,8 @@ pub(crate) const PENDING_OFFSETS_POLL: Duration = Duration::from_millis(20);
 /// Maximum number of transactional ids that one coordinator lists at a time.
 pub const TRANSACTIONS_PAGE_MAX: usize = 1_000;
 
-/// Interval at which a broker requests the topics of a queue that is in use, and validates its waiting fetches.
+/// While a queue is in use, a broker requests the queue's topics and validates its waiting fetches
+/// at this interval.
 pub(crate) const QUEUE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// A broker forgets a queue's position in a partition that no fetch has named for this long.
 pub(crate) const QUEUE_IDLE_TIME: Duration = Duration::from_secs(10);
@@ -696,8 +702,8 @@ pub(crate) const QUEUE_READ_BYTES_MAX: usize = 1 << 20;
 /// Size of a read for a redelivery. It is small, because the neighbouring records are probably
 /// done.
 pub(crate) const QUEUE_REREAD_BYTES: usize = 16 << 10;
-/// How long the unused records of a read stay buffered for later fetches. They are dropped at the
-/// queue's first refresh after this time.
+/// Records that were read but not delivered stay buffered for later fetches for this long. They are
+/// dropped at the queue's first refresh after this time.
 pub(crate) const QUEUE_BUFFER_TIME: Duration = Duration::from_millis(500);
 /// When a fetch asks the coordinator to lock records, it names this many more than it needs. Other
 /// brokers may already have locked the first ones.

@@ -18,10 +18,10 @@ fn spawn_boxed(task: BoxFuture<'static, ()>) -> JoinHandle<()> {
 }
 
 /// Polls `work` on the current task, and moves it to a task of its own if it has to wait. Dropping
-/// the returned future cancels it.
+/// the returned future cancels the work.
 ///
-/// HTTP/2 stops polling a response stream while the client's window is full. Without its own task,
-/// work that is suspended there would keep its permits, its memory and its place in queues.
+/// HTTP/2 stops polling a response stream while the client's window is full. If the work ran inside
+/// that stream, it would stop too, while keeping its permits, its memory and its place in queues.
 pub async fn spawn_if_pending<T: Send + 'static>(mut work: BoxFuture<'static, T>) -> T {
     if let Poll::Ready(output) = futures::poll!(&mut work) {
         return output;

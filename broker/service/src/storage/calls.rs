@@ -1,4 +1,5 @@
-//! The queue for the calls that replicas and coordinators make for transactions and dead letters.
+//! Replicas and coordinators make calls for transactions and dead letters. This module queues those
+//! calls.
 
 use headwater_core::group::queue::DeadLetterCall;
 use headwater_core::groups_topic::Input;

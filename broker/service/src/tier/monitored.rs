@@ -18,7 +18,8 @@ use super::hedge::Hedger;
 use super::store::PART_BYTES;
 use crate::runtime::clock::wall_ms;
 
-/// A store that reports its results to [`TierState`], and hedges its reads.
+/// A store that reports its results to [`TierState`]. It also hedges reads: if a read is unusually
+/// slow, it sends a second request and uses the first response.
 pub(super) struct MonitoredStore {
     store: Arc<dyn Store>,
     monitor: Monitor,
@@ -66,9 +67,10 @@ impl Monitor {
         result
     }
 
-    /// Runs a call that might not contact the store, so a quick success is not recorded. A call
-    /// without a response for `silence_tolerated` is recorded as a failure while it still runs,
-    /// because a request and its retries take minutes to time out.
+    /// Runs a call that might not contact the store. A quick success then says nothing about the
+    /// store's health, so it is not recorded. A request and its retries take minutes to time out,
+    /// so a call is recorded as a failure as soon as it has had no response for
+    /// `silence_tolerated`.
     async fn call<T>(
         &self,
         kind: RequestKind,

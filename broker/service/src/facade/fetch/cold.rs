@@ -44,9 +44,9 @@ impl PartitionRead {
 }
 
 impl Broker {
-    /// Fills the rest of a response from the partitions whose records are only in the tier. They
-    /// are read one after another, so that nothing is read that no longer fits. Meanwhile,
-    /// read-ahead loads the following partitions concurrently.
+    /// Fills the rest of a response from the partitions whose records are only in the tier. The
+    /// partitions are read one after another, so that each read knows how much space is left.
+    /// Meanwhile, read-ahead loads the following partitions concurrently.
     pub(super) async fn read_cold(
         &self,
         reads: &mut [PartitionRead],
@@ -74,9 +74,9 @@ impl Broker {
         queue.extend(upcoming.iter().cloned().map(Some));
         let deadline = Instant::now() + COLD_FETCH_TIME_MAX;
         let mut largest_bytes = 0;
-        // The read size for a read-ahead that is due. It is put off until a read has to wait for
-        // the tier, or until the loop ends. Starting it after every read would delay a response
-        // whose data is all cached.
+        // After each read, a read-ahead is due, and this variable holds its read size. Starting the
+        // read-ahead at once would delay a response whose data is all cached. So it starts only
+        // when a read has to wait for the tier, or when the loop ends.
         let mut window_read_bytes = None;
         for read in cold {
             let read_bytes = read

@@ -1,9 +1,9 @@
-//! Decodes batches for clients that want plain records or dense batches, within the response's
-//! memory budget.
+//! Decodes batches within the response's memory budget. Some clients want plain records, and some
+//! want dense batches, in which every offset has a record.
 //!
 //! A well-compressed batch takes far more memory decoded than stored, so decoding stops when the
-//! memory reserved for the response is used up. If not even the first batch fits, it is decoded anyway,
-//! and the fetch must cover its size.
+//! memory reserved for the response is used up. If not even the first batch fits, it is decoded
+//! anyway, and the fetch must then reserve the missing memory.
 //!
 //! Decoding a batch takes about twice its decoded size plus the codec's own memory, so only a few
 //! responses are decoded concurrently.

@@ -19,8 +19,10 @@ pub(super) fn is_compacted(header: &BatchHeader) -> bool {
     header.has_gaps() || header.is_filler()
 }
 
-/// Drops fillers and splits filtered batches into runs of consecutive records, starting at `from`,
-/// until the budget is used up. An undecodable batch is an error only if no batch precedes it.
+/// Rewrites the batches from `from` on so that no batch lacks an offset, until the budget is used
+/// up. It drops fillers (batches that stand for removed offsets). If compaction has removed some
+/// records of a batch, it splits that batch into runs of consecutive records. An undecodable batch
+/// is an error only if no batch precedes it.
 pub(super) fn split_at_gaps(
     stored: Bytes,
     from: Offset,

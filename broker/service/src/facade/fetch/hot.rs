@@ -19,8 +19,8 @@ pub(super) fn read_all(
     let mut discarded_bytes = 0;
     for read in &mut reads {
         let remaining = bytes_max.saturating_sub(total.bytes);
-        // Stop early. Otherwise a nearly full response would read and discard a batch from every
-        // remaining partition.
+        // Stop once the response is full or nearly full. A nearly full response would otherwise
+        // read a batch from every remaining partition, only to discard it.
         if total.bytes > 0 && (remaining == 0 || discarded_bytes > DISCARDED_BYTES_MAX) {
             break;
         }

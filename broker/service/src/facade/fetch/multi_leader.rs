@@ -151,7 +151,8 @@ impl Broker {
         }
     }
 
-    /// Waits until another broker has records or an error for `entry`. Holds no memory.
+    /// Waits until the remote `leader` has records or an error for `entry`. The wait reserves no
+    /// response memory.
     #[boxed]
     pub async fn wait_for_remote_records(&self, leader: BrokerId, entry: &FetchEntry) {
         let params = FetchParams {

@@ -1,4 +1,4 @@
-//! Reads, and lookups of timestamps and leader epochs in the tier.
+//! Uses the tier to read records, and to look up timestamps and leader epochs.
 
 use futures::FutureExt as _;
 use headwater_boxed::boxed;
@@ -59,8 +59,8 @@ impl Broker {
         Ok(slice)
     }
 
-    /// Starts loading from the tier what a reader will need next, assuming that it reads
-    /// `read_bytes` at each of `positions` in turn.
+    /// Starts loading the data that a reader will next need from the tier. It assumes that the
+    /// reader visits each of `positions` in turn, and reads `read_bytes` there.
     pub(super) fn read_ahead<'a>(
         &self,
         positions: impl Iterator<Item = &'a ColdRange>,
@@ -136,8 +136,9 @@ impl Broker {
         Ok(found.filter(|(offset, _)| *offset < local_start))
     }
 
-    /// Returns the leader epoch history that a reader whose last epoch is `requested` needs to
-    /// detect a truncation. Older epochs come from the tier if necessary.
+    /// Returns the history of leader epochs with which a reader can detect a truncation.
+    /// `requested` is the last epoch that the reader has seen. Older epochs come from the tier if
+    /// necessary.
     #[boxed]
     pub async fn epoch_history(
         &self,

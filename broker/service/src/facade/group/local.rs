@@ -1,5 +1,5 @@
-//! Sends requests to this broker's own coordinators. They come from its clients, or are forwarded
-//! by other brokers.
+//! Sends requests to this broker's own coordinators. The requests come from this broker's clients,
+//! or are forwarded by other brokers.
 
 use headwater_core::group::{Progress, Rejection, Request, Response};
 use headwater_core::ids::PartitionIdx;

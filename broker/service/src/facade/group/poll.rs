@@ -113,7 +113,7 @@ impl Broker {
         Ok(poller.finish())
     }
 
-    /// Removes the partitions that the principal may not read from a cursor. The client may have
+    /// Returns `cursor` without the partitions that the principal may not read. The client may have
     /// forged the cursor, or got it before the rules changed.
     fn without_denied(&self, principal: &Principal, mut cursor: PollCursor) -> PollCursor {
         let image = self.image();
@@ -337,17 +337,17 @@ impl Poller<'_> {
         self.move_into_range(out_of_range).await
     }
 
-    /// Charges the client's quota for the response's records. `decoded_count` of them are sent as
-    /// decoded records, and not in stored batches.
+    /// Charges the client's quota for the records in the response. `decoded_count` is the number of
+    /// records that are sent decoded, as opposed to inside stored batches.
     fn count_delivered(&mut self, decoded_count: usize) {
         let partitions = &self.polled.partitions;
         let bytes: usize = partitions.iter().map(|it| it.fetched.bytes()).sum();
         self.broker
             .charge(self.principal, QuotaKind::ConsumeBytes, bytes);
         self.broker.observe_sent(self.principal, bytes);
-        // Decoded records may be discarded after a read, so they are counted in the metrics here,
-        // on delivery. Stored batches are always delivered, so their leaders have counted them
-        // already.
+        // A leader adds stored batches to the fetch metrics when it reads them, because a poll
+        // delivers every batch that was read. A leader does not add decoded records, because the
+        // poll may discard some of them. So add the decoded records here, on delivery.
         if decoded_count > 0 {
             let metrics = &self.broker.metrics;
             metrics.observe_fetch(decoded_count as u64, partitions.len() as u64, bytes);

@@ -28,7 +28,7 @@ pub struct StartPositions {
     pub offline: Vec<PartitionKey>,
 }
 
-/// The start of a partition that could not be resolved to an offset in its log.
+/// A partition's start position that could not be resolved to an offset in the log.
 pub struct FailedLookup {
     /// The committed offset, or else the position that was to be resolved.
     pub position: Position,
@@ -61,8 +61,9 @@ impl Broker {
         mut partitions: Vec<PartitionKey>,
         start: Position,
     ) -> Result<StartPositions, BrokerError> {
-        // A pattern can match topics that the member may not read. It needs no `describe`
-        // permission, which a rule can deny on a readable topic.
+        // A subscription by pattern can match topics that the member may not read, so drop those.
+        // Check only the `read` permission: a rule may deny `describe` on a topic that the member
+        // may still read.
         partitions.retain(|key| self.reauthorize(principal, Action::Read, *key).is_ok());
         let progress = self.stable_offsets(principal, group, partitions).await?;
         let mut positions = StartPositions::default();
@@ -157,8 +158,8 @@ impl Broker {
             && self.image().brokers().count() > 1
     }
 
-    /// Adds a partition that this broker cannot read now. A member that connects to leaders
-    /// directly finds the leader itself. Any other member depends on this broker.
+    /// Adds a partition that this broker cannot read now. The partition counts as offline, unless
+    /// the member can read it without this broker by connecting to its leader directly.
     fn add_unreachable(
         &self,
         positions: &mut StartPositions,

@@ -35,7 +35,8 @@ pub struct PartitionView {
     /// share all partitions.
     pub member: Option<MemberId>,
     pub committed: Option<CommittedOffset>,
-    /// Set for a queue's partition that has a start offset.
+    /// The queue's state in this partition. `None` unless the group is a queue and has a start
+    /// offset here.
     pub queue: Option<PartitionStatus>,
     pub lag: Result<Lag, BrokerError>,
 }
@@ -52,11 +53,12 @@ impl PartitionView {
 /// A group's lag, or a queue's backlog, in one partition.
 pub struct Lag {
     pub bounds: Bounds,
-    /// The number of offsets within `bounds`, without the gaps that losses have left.
+    /// The number of offsets within `bounds`, leaving out gaps (the ranges of offsets that the
+    /// partition skipped after a loss of records).
     pub log_records: u64,
-    /// The number of such offsets from the committed offset to the last record. It is unknown if the
-    /// committed offset is absent or beyond the end, because a consumer may then start anywhere. An
-    /// empty partition's lag is always known.
+    /// The number of offsets from the committed offset to the last record, also leaving out gaps.
+    /// It is unknown if the committed offset is absent or beyond the end, because a consumer may
+    /// then start anywhere. An empty partition's lag is always known.
     pub records: Option<u64>,
     /// Time since the append of the oldest unconsumed record, if known.
     pub age_ms: Option<u64>,

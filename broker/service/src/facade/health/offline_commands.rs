@@ -1,5 +1,5 @@
-//! Builds the arguments of the commands that findings suggest as remedies, for those commands that
-//! open the data directory or the bucket directly.
+//! A health finding can suggest a command as its remedy. Some of these commands open the data
+//! directory or the bucket directly, and this module builds their arguments.
 
 use std::path::Path;
 

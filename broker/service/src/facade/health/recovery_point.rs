@@ -1,5 +1,5 @@
-//! The health finding for changes that have not reached the tier in time. The limit is the
-//! configured recovery point objective.
+//! The health finding for changes that have not reached the tier within the configured recovery
+//! point objective.
 
 use headwater_log::PartitionKey;
 use headwater_tier::TierStatusSnapshot;

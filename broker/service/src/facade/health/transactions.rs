@@ -3,8 +3,8 @@
 use crate::facade::Broker;
 use crate::runtime::findings::{Finding, FindingReason};
 
-/// A finding reports a last stable offset that has not moved for `transactions.timeout_max` divided
-/// by this number.
+/// A partition is reported as stalled once its last stable offset has not moved for some time. That
+/// time is `transactions.timeout_max` divided by this number.
 const STALL_DIVISOR: u32 = 3;
 /// One transaction can stall many partitions.
 const FINDINGS_MAX: usize = 10;

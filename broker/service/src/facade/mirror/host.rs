@@ -177,9 +177,9 @@ impl Host for MirrorHost<'_> {
             );
             outcomes.push(outcome);
         }
-        // Await the appends in a separate task, which then releases the fetch response's memory.
-        // The fetcher does not poll the returned future while it waits for memory, so it could not
-        // release it.
+        // The memory of the source's fetch response must be released when the appends complete. The
+        // mirror's fetcher does not poll the returned future while it waits for memory itself. So a
+        // separate task awaits the appends and releases the memory.
         let completion = tokio::spawn(async move {
             let mut result = Ok(());
             for outcome in outcomes {
@@ -272,8 +272,8 @@ impl Host for MirrorHost<'_> {
 }
 
 impl MirrorHost<'_> {
-    /// Checks the limits on new partitions that the broker also checks for a client. The metadata
-    /// does not enforce these.
+    /// Applies the broker's limits on new partitions to a mirror, as they apply to a client. The
+    /// metadata does not enforce these limits.
     fn check_new_partitions(&self, change: &MirrorChange) -> Result<(), BrokerError> {
         let image = self.0.image();
         let (name, added) = match change {

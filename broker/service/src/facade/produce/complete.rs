@@ -66,7 +66,8 @@ impl Broker {
         };
         let find = |image: &Image| self.cursor_topic(image, principal, &name, cursor.as_ref());
         let topic = match find(&self.image()) {
-            // Another broker may just have created the topic or added partitions.
+            // Another broker may just have created the topic or added partitions. So bring this
+            // broker's metadata up to date, and look again.
             Err(error) if error.reason().class() != ErrorClass::Invalid => {
                 self.confirm_image().await?;
                 find(&self.image())?
@@ -146,8 +147,8 @@ impl Broker {
         match cursor.map(|cursor| cursor.topic(image, name)) {
             None | Some(Ok(_)) => Ok(topic.clone()),
             Some(Err(CursorMismatch::Invalid(error))) => Err(error.into()),
-            // The caller first retries with up-to-date metadata. If the cursor still does not
-            // match, it is from another cluster.
+            // After this error, the caller retries once with up-to-date metadata. If the cursor
+            // still does not match then, the cursor is from another cluster.
             Some(Err(CursorMismatch::StaleImage | CursorMismatch::TopicGone)) => {
                 Err(BrokerError::TopicReplaced {
                     topic: name.to_string(),

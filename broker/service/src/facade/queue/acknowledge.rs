@@ -116,7 +116,8 @@ impl Broker {
         Ok(results)
     }
 
-    /// Sends a request from a destructor, which may run after the runtime has stopped.
+    /// Sends a request that releases locks, in a background task. Destructors call this, and they
+    /// may run after the runtime has stopped; nothing is sent then.
     pub(super) fn spawn_release(self: &Arc<Self>, group: GroupKey, request: Request) {
         if Handle::try_current().is_ok() {
             let broker = self.clone();

@@ -90,8 +90,8 @@ impl Broker {
         }
     }
 
-    /// Deletes a queue's state, and then its settings. In the other order, the queue would briefly
-    /// run with Kafka's defaults, and could discard a failed record.
+    /// Deletes a queue's state, and then its settings. If the settings were deleted first, the
+    /// queue would briefly run with Kafka's defaults, and could discard a failed record.
     #[boxed]
     pub async fn delete_queue(
         &self,

@@ -216,8 +216,9 @@ impl Broker {
         self.image().security().has_accounts().then(owner)
     }
 
-    /// Reads the originals from `from` on, and advances by at least one offset. Damaged records are
-    /// an error and not skipped, because another replica may still have them.
+    /// Reads the records that are to become dead letters, starting at `from`. The read advances by
+    /// at least one offset. A damaged record is an error and is not skipped, because another
+    /// replica may still have it intact.
     async fn read_originals(
         &self,
         call: &DeadLetterCall,

@@ -42,9 +42,11 @@ use crate::runtime::limits::{FETCH_QUOTA_SECONDS, FORWARD_TIMEOUT, THROTTLE_STEP
 pub(in crate::facade) struct Dispatchers(Mutex<BTreeMap<GroupKey, UnboundedSender<Message>>>);
 
 impl Broker {
-    /// Locks and returns available records, or waits for some. Dropping the future makes the records
-    /// that it has locked available again, but in the background. If their session closes first,
-    /// their deliveries count as failed. [`QueueFetch::interrupt`] leaves no such locks.
+    /// Locks and returns available records, or waits for some.
+    ///
+    /// To end a fetch early, prefer [`QueueFetch::interrupt`], which returns every locked record to
+    /// the caller. If the future is dropped instead, a background task unlocks the records. Should
+    /// the worker's session close before that, the records count as failed deliveries.
     #[boxed]
     pub async fn fetch_queue(
         self: &Arc<Self>,

@@ -139,8 +139,8 @@ impl RedriveCall<'_> {
         for (index, range) in (0..).zip(ranges) {
             while !range.is_empty() && !self.is_over() {
                 let route = self.broker.route(letters, index, false)?;
-                // Store the progress before the appends as well as after them. If storing is
-                // impossible, the call then fails before it has appended anything.
+                // Store the progress before the appends as well as after them. If the progress
+                // cannot be stored at all, the call thus fails before it has appended anything.
                 self.store_progress(&route, range.start).await?;
                 let read = self
                     .read(route.clone(), range.start, REDRIVE_READ_BYTES)
@@ -232,8 +232,9 @@ impl RedriveCall<'_> {
         Ok(count)
     }
 
-    /// Handles a dead letter that cannot be redriven. Later redrives never return to a skipped
-    /// letter, so this fails unless the caller has asked to skip.
+    /// Handles a dead letter that cannot be redriven. Skipping is final, because later redrives
+    /// never return to a skipped letter. So this fails the call, unless the caller has set
+    /// `skips_failed`.
     fn fail_letter(&mut self, letter: &DeadLetter, problem: &str) -> Result<usize, BrokerError> {
         if !self.skips_failed {
             let offset = letter.offset;

@@ -65,7 +65,8 @@ impl Reports<'_> {
         Ok(v1::PreviewRetentionResponse { partitions })
     }
 
-    /// Returns `None` unless this broker serves the partition and can read its manifest.
+    /// Previews one partition. Returns `None` if this broker does not serve the partition, or
+    /// cannot read its manifest (the list of its segments in the tier).
     async fn preview_partition(
         self,
         topic: &Topic,

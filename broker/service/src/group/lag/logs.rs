@@ -20,7 +20,8 @@ use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_WINDOW};
 
 #[derive(Default)]
 pub(super) struct Logs {
-    /// The metadata of this sample, which has the partitions' gaps.
+    /// The metadata at the time of this sample. It lists each partition's gaps: the ranges of
+    /// offsets that were skipped after a loss of records.
     image: Arc<Image>,
     /// Each partition's offsets, from the log start to the last record. Omits unreachable
     /// partitions.
@@ -31,8 +32,8 @@ pub(super) struct Logs {
     /// The append times of the groups' first unread records. They are cached between samples, so
     /// that an abandoned group does not cause a read from the tier each time.
     append_times: BTreeMap<LogPosition, i64>,
-    /// `append_times` is cleared at this time, because compaction may have removed some of its
-    /// records.
+    /// `append_times` is cleared at this time, because compaction may have removed some of the
+    /// records whose times are cached.
     times_expire_at_ms: u64,
 }
 
@@ -51,12 +52,12 @@ impl Logs {
         self.offsets(key).is_some_and(|it| self.count(key, it) == 0)
     }
 
-    /// Returns the number of `offsets` that lie in none of the partition's gaps.
+    /// Counts `offsets`, leaving out those that the partition skipped after a loss of records.
     pub(super) fn count(&self, key: PartitionKey, offsets: Range<Offset>) -> u64 {
         self.image.count_outside_gaps(key, offsets)
     }
 
-    /// Returns the number of partitions that are not known to be empty.
+    /// Returns the number of the topic's partitions that have records or whose offsets are unknown.
     pub(super) fn occupied_count(&self, topic: TopicId) -> u32 {
         self.occupied_counts.get(&topic).copied().unwrap_or(0)
     }
@@ -73,7 +74,8 @@ impl Logs {
             .filter_map(|id| image.topic_by_id(id))
             .collect();
         self.offsets = bounds(parts, &topics).await;
-        // Read the image after the offsets, so that it has every gap below them.
+        // The lag must leave out gaps (offsets that were skipped after a loss), which the metadata
+        // lists. A gap may have been added during the lookup above, so read the metadata again.
         self.image = parts.metadata.image();
         let ends = self.offsets.iter().map(|(&key, offsets)| {
             // The local replica may be a follower, whose high watermark lags behind the leader's. A
@@ -187,8 +189,8 @@ async fn remote_bounds(
             {
                 let [start, end] = [led.log_start_offset, led.high_watermark].map(Offset::from_i64);
                 let key = topic.id.partition(PartitionIdx(led.partition as u32));
-                // Ignore partitions that the leader knows but our image does not, because
-                // `occupied_count` does not include them.
+                // The leader may know newer partitions than this broker's metadata does. Ignore
+                // those partitions, because `occupied_count` does not include them.
                 if (key.index as usize) < topic.partitions.len() {
                     offsets.extend(start.zip(end).map(|(start, end)| (key, start..end)));
                 }

@@ -29,8 +29,8 @@ struct Removals {
 }
 
 impl Removals {
-    /// Records the current count, and returns whether to report it. A reset of the queue's offsets
-    /// sets the count to 0, which ends the report.
+    /// Stores the current number of removed records, and returns whether a finding should report
+    /// it. A reset of the queue's offsets sets the number to 0, which ends the finding.
     fn observe(&mut self, now_ms: u64, count: u64) -> bool {
         if count > std::mem::replace(&mut self.count, count) {
             self.reported_until_ms = now_ms + QUEUE_REMOVAL_REPORT.as_millis() as u64;

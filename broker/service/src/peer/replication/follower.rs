@@ -56,8 +56,9 @@ pub struct Followers {
     pub memory: FollowerMemory,
     /// Replication through the bucket. `None` unless the brokers share a tier.
     pub transfers: Option<Arc<Transfers>>,
-    /// The runtime for downloads. They share HTTP connections with the tier, so on a fetcher thread
-    /// they would make the tier's requests wait for that thread.
+    /// The runtime for downloads from the bucket. Downloads share HTTP connections with the tier's
+    /// other requests. If a download ran on a fetcher thread, those requests would also have to
+    /// wait for that thread.
     pub network_runtime: Handle,
 }
 

@@ -1,4 +1,5 @@
-//! Runs a broker's [`Packer`], and makes the store requests of replication through the bucket.
+//! Replication through the bucket: runs a broker's [`Packer`], which packs batches into objects,
+//! and sends the requests to the object store.
 
 use std::sync::Arc;
 use std::time::Duration;

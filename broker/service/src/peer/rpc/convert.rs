@@ -6,7 +6,7 @@ use headwater_record::{Header, Offset, Record, StoredRecord};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
-/// Converts a wire enum that has the numbers of the domain type.
+/// Converts a protobuf enum to a domain type whose variants have the same numbers.
 pub fn parse_enum<T>(
     field: &str,
     number: i32,

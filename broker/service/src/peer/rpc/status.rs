@@ -52,7 +52,8 @@ pub fn status(error: &BrokerError) -> Status {
     status_with_retry(error, error.reason().retry_after())
 }
 
-/// Like [`status`], but the caller decides whether a retry is safe, instead of the error's reason.
+/// Like [`status`], but `retry_after` says whether a retry is safe. Normally that follows from the
+/// error's reason.
 pub fn status_with_retry(error: &BrokerError, retry_after: Option<Duration>) -> Status {
     let reason = error.reason();
     let mut details = ErrorDetails::new();

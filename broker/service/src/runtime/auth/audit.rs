@@ -131,8 +131,9 @@ impl Audit {
         self.write(&event, 1);
     }
 
-    /// Counts a denial against its principal. Returns whether that principal now has more denials
-    /// than the [`AUDIT_EVENTS_PER_PRINCIPAL_MIN`] that the audit log guarantees to write.
+    /// Counts a denial against its principal. The audit log guarantees to write
+    /// [`AUDIT_EVENTS_PER_PRINCIPAL_MIN`] denials per principal. Returns whether this principal now
+    /// has more.
     fn count_denial(&self, event: &AuditEvent) -> bool {
         let mut denials = self.denials.lock();
         let count = denials.entry(event.principal.clone()).or_default();

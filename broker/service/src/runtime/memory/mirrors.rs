@@ -30,7 +30,7 @@ impl MirrorBudget {
     }
 
     /// Waits until `bytes` are reserved. A response that exceeds the mirrors' whole budget is
-    /// admitted once they hold no other response.
+    /// admitted once no mirror holds another response.
     pub(crate) async fn take(&self, bytes: usize) -> [Reservation; 3] {
         let admitted = self.half.take(&None, bytes).await;
         let reserved = self.ingest.take(&self.tenant, admitted.amount()).await;
@@ -38,8 +38,8 @@ impl MirrorBudget {
         [admitted, reserved, excess]
     }
 
-    /// Charges the fixed overhead of `count` pending appends. For small batches, it exceeds the
-    /// size of the batches themselves.
+    /// Charges the fixed overhead of `count` pending appends. If the batches are small, this
+    /// overhead exceeds their own size.
     pub(crate) fn charge_appends(&self, count: usize) -> Reservation {
         self.ingest
             .charge(&self.tenant, count * request_memory_bytes(0, usize::MAX))

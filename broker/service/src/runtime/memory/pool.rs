@@ -200,8 +200,8 @@ impl Pool {
     }
 }
 
-/// Closes the connection whose response has been unread longest, if that is overdue. It spares
-/// tenants that use less memory than the `waiting` one.
+/// Closes the connection whose response has been unread longest, if that response has exceeded the
+/// timeout. It spares tenants that use less memory than the tenant `waiting`.
 fn disconnect_stalled(state: &State, waiting: &Tenant) {
     let unread = state.unread.values();
     let mut overdue = unread.take_while(|(since, ..)| since.elapsed() >= UNREAD_RESPONSE_TIMEOUT);

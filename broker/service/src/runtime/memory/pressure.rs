@@ -14,8 +14,8 @@ use crate::runtime::limits::{
 use crate::runtime::net::OpenConnections;
 use crate::runtime::platform::ResidentMemory;
 
-/// The resident memory, in percent of the limit, at which the allocator starts and stops returning
-/// freed pages to the kernel at once.
+/// When the resident memory reaches `PURGE_START_PERCENT` of the limit, the allocator starts to
+/// return freed pages to the kernel at once. It stops doing so at `PURGE_END_PERCENT`.
 const PURGE_START_PERCENT: u64 = 50;
 const PURGE_END_PERCENT: u64 = 40;
 /// Connections are closed once the resident memory reaches this percentage of the limit. The

@@ -1,8 +1,9 @@
 //! Memory for responses that clients have not yet received.
 //!
 //! A read returns at least one batch, whose size is unknown beforehand. A fetch therefore reserves
-//! what is free, reads, and then covers the true size. If it cannot, it drops the records, waits for
-//! that size, and reads again.
+//! the memory that is free, reads, and then adjusts its reservation to the true size. If the
+//! additional memory is not available, the fetch drops the records, waits for that memory, and
+//! reads again.
 
 use std::sync::Arc;
 
@@ -37,7 +38,8 @@ pub struct ResponseMemory {
     awaited: Option<Reservation>,
     /// The memory that was added after the read.
     added: Vec<Reservation>,
-    /// The memory of reads that also serve other responses.
+    /// One read can supply several responses with slices of its bytes. These are the reservations
+    /// of such reads, and they last until the last of those responses is dropped.
     shared: Vec<Arc<ResponseMemory>>,
 }
 

@@ -166,7 +166,7 @@ pub struct MemorySplit {
     pub connections_bytes: u64,
     /// The tier's cache and uploads.
     pub tier_bytes: u64,
-    /// The cache size and the number of uploads that `tier_bytes` pays for.
+    /// The size of the cache and the number of concurrent uploads that fit into `tier_bytes`.
     pub tier: TierSize,
     /// Batches received and not yet acknowledged, over all connections.
     pub produce_bytes: u64,

@@ -31,7 +31,7 @@ pub struct GroupLag {
     pub age_ms: LagTotal,
     /// Change of `records` per second, over the last minute.
     pub growth: Option<f64>,
-    /// Set for a queue, whose `records` are its backlog.
+    /// Set if the group is a queue. The field `records` then holds the queue's backlog.
     pub queue: Option<QueueCounts>,
 }
 
@@ -101,8 +101,9 @@ impl GroupMetrics {
                 }
                 None => _ = self.lag_seconds.remove(topic),
             }
-            // Count the partitions whose lag has an unknown age. They include those whose lag has
-            // an unknown number of records.
+            // A lag is measured in records and in age. If the number of records is unknown, so is
+            // the age. The partitions with an unknown age therefore include all with an unknown
+            // lag.
             self.unknown_partitions
                 .get_or_create(topic)
                 .set(lag.age_ms.unknown_count.into());

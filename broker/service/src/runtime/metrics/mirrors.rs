@@ -59,7 +59,7 @@ impl MirrorMetrics {
         }
     }
 
-    /// Replaces all series with these. `now_ms` is Unix time.
+    /// Replaces all metric series with the values of `samples`. `now_ms` is Unix time.
     pub(crate) fn update(&self, samples: &[Sample], now_ms: i64) {
         let mut names = self.names.lock();
         for name in names.drain(..) {

@@ -22,8 +22,8 @@ use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS, TLS_SILENCE_I
 /// back immediately.
 const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 
-/// How long a new connection waits for the slot of a connection that was evicted for it. The wait
-/// needs a limit, because another listener may take that slot.
+/// At the connection limit, an old connection may be evicted to free a slot for a new one. The new
+/// connection waits at most this long for the slot, because another listener may take it first.
 const EVICTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A limit on concurrent connections, shared by one or more listeners.

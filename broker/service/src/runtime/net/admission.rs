@@ -32,7 +32,7 @@ pub struct LoginGate {
     /// Whether the cluster has tenants. If so, a connection above the limit may log in, because it
     /// may turn out to be entitled to replace a connection of another tenant.
     pub has_tenants: Arc<dyn Fn() -> bool + Send + Sync>,
-    /// Shared by the client listeners, as their limit is.
+    /// The open connections of all client listeners, which share one connection limit.
     pub open: OpenConnections,
 }
 

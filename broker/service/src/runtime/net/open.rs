@@ -22,7 +22,8 @@ struct OpenConnection {
     status: Arc<ConnectionStatus>,
 }
 
-/// Groups the open connections that have a key.
+/// Groups the open connections by the key that a function returns for each. Omits the connections
+/// for which it returns `None`.
 fn group_by<K: Ord>(
     all: &[OpenConnection],
     key: impl Fn(&OpenConnection) -> Option<K>,
@@ -52,9 +53,10 @@ impl OpenConnections {
         });
     }
 
-    /// Closes one connection that waits for its login or for a regular slot. It picks the address
-    /// with the most such connections, and closes its oldest. Returns whether the slot was a spare
-    /// one, or `None` if there is no such connection.
+    /// Closes one connection that is waiting to log in, or that was accepted above the connection
+    /// limit and so holds only a spare slot. It picks the address with the most such connections,
+    /// and closes the oldest of them. Returns whether the closed connection held a spare slot, or
+    /// `None` if there is no such connection.
     pub(super) fn evict(&self) -> Option<bool> {
         let open = self.0.lock();
         let waiting = group_by(&open, |it| {

@@ -22,7 +22,8 @@ impl BusyReader {
         BusyReader(status.clone())
     }
 
-    /// Runs `read`. It counts as a busy reader from each wakeup until it returns `Pending` again.
+    /// Runs the future `read`. From each wakeup until the future returns `Pending` again, it counts
+    /// as a busy reader.
     pub async fn run<T>(self, read: impl Future<Output = T>) -> T {
         let status = self.0.clone();
         let busy = Arc::new(Mutex::new(Some(self)));

@@ -110,7 +110,8 @@ impl Bounds {
 pub type ColdRange = (PartitionKey, Range<Offset>);
 
 impl PartitionRef {
-    /// Returns the offsets from `from` on that the disk no longer has, if there are any.
+    /// Returns the range of offsets, starting at `from`, that is no longer on the local disk and
+    /// must be read from the tier. Returns `None` if there is no such range.
     pub fn cold_range(&self, from: Offset) -> Option<ColdRange> {
         let local_start = self.handle.published()?.view.local_start();
         (from < local_start).then_some((self.handle.key, from..local_start))

@@ -1,4 +1,5 @@
-//! Shares the leaders' proposals between the storage threads and the task that proposes them.
+//! Passes the requests of partition leaders from the storage threads to the task that proposes them
+//! to the quorum.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Command;
@@ -7,7 +8,8 @@ use headwater_log::PartitionKey;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// The ISR changes and reservations that local leaders have requested and that are not yet proposed.
+/// The requests of local leaders that are waiting to be proposed to the quorum. A request either
+/// changes an ISR or reserves offsets for new records.
 #[derive(Default)]
 pub struct SharedProposals {
     waiting: Mutex<LeaderProposals>,
@@ -15,7 +17,8 @@ pub struct SharedProposals {
 }
 
 impl SharedProposals {
-    /// Queues a leader's change, replacing its previous one of that kind.
+    /// Queues a leader's request. It replaces a waiting request of the same kind for the same
+    /// partition.
     pub fn propose(&self, key: PartitionKey, proposal: LeaderProposal) {
         self.waiting.lock().push(key, proposal);
         self.notify.notify_one();

@@ -35,7 +35,8 @@ impl Broker {
     }
 
     /// Checks that the caller may make this change to a queue's dead-letter settings. As in Kafka,
-    /// the dead-letter topic need not exist or have opted in yet.
+    /// the dead-letter topic need not exist yet, nor have the setting that makes it accept dead
+    /// letters.
     pub(in crate::facade) async fn check_dead_letter_change(
         &self,
         principal: &Principal,
@@ -92,8 +93,8 @@ impl Broker {
         })
     }
 
-    /// Creates the dead-letter topic. If it exists, this only makes it opt in to dead letters, and
-    /// leaves its retention as it is.
+    /// Creates the dead-letter topic. If the topic exists, this only turns on the setting that
+    /// makes it accept dead letters, and leaves its retention as it is.
     pub(super) async fn prepare_dead_letter_topic(
         &self,
         principal: &Principal,

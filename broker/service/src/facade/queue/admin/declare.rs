@@ -27,8 +27,8 @@ use crate::storage::partition::read::Position;
 
 const START_CONCURRENCY: usize = 64;
 
-/// The settings whose default for a queue created with `DeclareQueue` differs from Kafka's default.
-/// The dead-letter topic differs too, but is not listed, because its default depends on the queue's
+/// `DeclareQueue` has its own defaults for these settings, which differ from Kafka's defaults. The
+/// default dead-letter topic differs too, but is not listed, because it depends on the queue's
 /// name.
 const DEFAULTS: [(&str, &str); 4] = [
     (QueueSettings::BACKOFF, "1000"),
@@ -52,7 +52,7 @@ pub struct QueuePlan {
     pub topics: Vec<String>,
     /// The requested settings, by the keys that [`QueueSettings`] defines.
     pub settings: BTreeMap<&'static str, String>,
-    /// Whether the settings that `settings` omits return to their defaults.
+    /// If set, every setting that is missing from `settings` is reset to its default.
     pub replaces_settings: bool,
 }
 
@@ -185,8 +185,9 @@ impl Broker {
             .map(drop)
     }
 
-    /// Waits until the coordinator's broker knows the current settings and topics. A request for
-    /// stable offsets makes it catch up with the metadata, so this sends an empty one.
+    /// Waits until the coordinator's broker knows the current settings and topics. A broker catches
+    /// up with the metadata before it answers a request for stable offsets, so this sends such a
+    /// request with no partitions.
     async fn confirm_coordinator_image(&self, key: &GroupKey) -> Result<(), BrokerError> {
         self.group_offsets(&Principal::local(), key, Some(Vec::new()), true)
             .await

@@ -56,10 +56,10 @@ impl Acquired {
 
     /// Whether this fetch may acquire more records from a partition, starting at `from`.
     ///
-    /// `from` must lie after all offsets that this fetch has already asked the coordinator for, so
-    /// that the fetch's ranges stay in order. There is a second reason: the coordinator skips a
-    /// record that has failed repeatedly, in order to deliver it alone, and this fetch must not go
-    /// back for it.
+    /// `from` must lie after all offsets that this fetch has already requested from the
+    /// coordinator, for two reasons. The fetch's ranges must stay in order. And the coordinator may
+    /// have skipped a record that has failed repeatedly, in order to deliver that record alone;
+    /// this fetch must not go back for it.
     pub(super) fn may_continue(
         &self,
         partition: PartitionKey,
@@ -98,8 +98,8 @@ impl Acquired {
             .sum::<u64>();
         part.offered_end = offered_end;
         part.ranges.extend(ranges);
-        // This may exceed the memory budget. If so, the dispatcher drops the buffer, and the next
-        // read waits for memory.
+        // The records are already locked, so count their bytes even if that exceeds the memory
+        // budget. In that case the dispatcher drops the buffer, and the next read waits for memory.
         self.broker
             .memory
             .responses

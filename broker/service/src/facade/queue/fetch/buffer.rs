@@ -32,7 +32,8 @@ pub(super) struct Contents {
     entries: Vec<Entry>,
 }
 
-/// A decoded record, or a stored batch other than a marker or a filler.
+/// A decoded record, or a stored batch that holds records. Transaction markers and fillers (batches
+/// that stand for removed offsets) get no entry.
 struct Entry {
     offsets: Range<Offset>,
     /// The position of a stored batch in the payload. For a decoded record, only the length of the
@@ -109,8 +110,8 @@ impl Contents {
     }
 
     /// Returns the range of offsets, starting at `from`, in which a fetch asks the coordinator to
-    /// lock records. The range exceeds the fetch's record limit, because some records may already
-    /// be locked or finished. Returns `None` if the first entry does not fit into the response.
+    /// lock records. The range has more records than the fetch needs, because some may already be
+    /// locked or finished. Returns `None` if the first entry does not fit into the response.
     pub(super) fn offer(
         &self,
         leader_epoch: LeaderEpoch,
@@ -152,8 +153,9 @@ impl Contents {
         for AcquiredRange { offsets, .. } in ranges {
             let indexes = self.overlapping(offsets.start.max(selection.end)..offsets.end);
             let entries = &self.entries[indexes.clone()];
-            // An acquired range contains no marker or filler, so its batches are contiguous in the
-            // buffer.
+            // Only transaction markers and fillers (batches that stand for removed offsets) lie
+            // between entries in the buffer. An acquired range contains neither, so its batches are
+            // contiguous.
             let Some((first, last)) = entries.first().zip(entries.last()) else {
                 continue;
             };
@@ -216,7 +218,8 @@ mod tests {
         Offset::new(range.start)..Offset::new(range.end)
     }
 
-    /// Batches of ten records at 0, 10 and 30, and fillers at 20 and 40.
+    /// Returns batches of ten records at offsets 0, 10 and 30, and fillers (batches that stand for
+    /// removed offsets) at 20 and 40.
     fn stored() -> Contents {
         let batch = |base| {
             let mut builder = BatchBuilder::new(Compression::None);

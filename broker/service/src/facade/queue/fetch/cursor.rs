@@ -1,5 +1,6 @@
 //! Tracks where this broker reads next in one partition of a queue. The coordinator has the true
-//! state, so this view may be outdated. That is harmless: a fetch then only acquires fewer records.
+//! state, so a cursor may be outdated. An outdated cursor is harmless: a fetch merely acquires
+//! fewer records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -33,7 +33,8 @@ const CURSOR_BYTES: usize = 1024;
 
 pub(super) enum Message {
     Fetch(Box<PendingFetch>),
-    /// A fetch was interrupted. The message only wakes the dispatcher, whose next step responds.
+    /// A fetch was interrupted. This message only wakes the dispatcher, which then responds to that
+    /// fetch in its next step.
     Interrupted,
     Released,
     QueueChanged,
@@ -42,7 +43,7 @@ pub(super) enum Message {
 pub(super) struct Dispatcher {
     broker: Arc<Broker>,
     group: GroupKey,
-    /// The image from which `settings` were read.
+    /// The version of the metadata from which `settings` were read.
     image: Arc<Image>,
     settings: QueueSettings,
     topics: Vec<TopicId>,
@@ -251,8 +252,8 @@ impl Dispatcher {
             let mut topics = broker.request_queue_topics(&group).await?;
             topics.sort_unstable();
             if topics != known {
-                // Catch up with the metadata, so that the image has the new topics, and any
-                // isolation level that was set before they were added.
+                // Catch up with the metadata. This broker must know the new topics, and also any
+                // change of the queue's isolation level that was made before the topics were added.
                 broker.confirm_image().await?;
             }
             Ok(topics)

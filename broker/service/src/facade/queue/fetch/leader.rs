@@ -15,7 +15,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::memory::Tenant;
 use crate::storage::partition::read::{Bounds, Position};
 
-/// A partition's leader in this broker's image.
+/// A partition's leader, according to this broker's metadata.
 #[derive(Clone)]
 pub(in crate::facade::queue) struct Leader {
     pub(in crate::facade::queue) route: Route,

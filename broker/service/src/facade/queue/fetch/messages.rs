@@ -30,8 +30,8 @@ pub struct QueueFetch {
     /// Maximum size of the response. The first batch or record is returned even if it is larger.
     pub bytes_max: usize,
     pub wait: Duration,
-    /// Ends the fetch early. It completes a running acquisition, and returns all records that it
-    /// has locked.
+    /// Cancelling this token ends the fetch early. The fetch still completes a running request for
+    /// locks, and returns all records that it has locked.
     pub interrupt: CancellationToken,
     /// The client's connection. The broker closes it if the client leaves the response unread while
     /// other requests wait for memory.
@@ -42,7 +42,8 @@ pub struct QueueFetch {
 pub struct QueueFetched {
     /// The partitions in which records were locked, each listed once.
     pub partitions: Vec<QueueRecords>,
-    /// The other partitions that cannot be read now.
+    /// The partitions that cannot be read now, each with its error. None of them is in
+    /// `partitions`.
     pub errors: Vec<(PartitionKey, BrokerError)>,
     pub has_no_topics: bool,
     /// Whether a record has failed so often that it may crash its worker.

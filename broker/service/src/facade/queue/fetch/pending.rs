@@ -25,8 +25,8 @@ pub(super) struct PendingFetch {
     pub(super) request: QueueFetch,
     pub(super) principal: Principal,
     pub(super) acquired: Acquired,
-    /// After this time, the fetch no longer waits for new records. It still waits for reads and
-    /// acquisitions of existing ones.
+    /// After this time, the fetch no longer waits for new records to be produced. It still waits
+    /// while existing records are being read or locked.
     pub(super) deadline: Instant,
     /// After this time, the fetch responds with whatever it has.
     pub(super) final_deadline: Instant,
@@ -183,7 +183,8 @@ impl PendingFetch {
         Ok(Some(next))
     }
 
-    /// Completes the fetch if a permission was revoked during its wait.
+    /// Checks the permission again, and ends the fetch if the permission was revoked while the
+    /// fetch waited.
     fn reauthorize(&mut self, partition: PartitionKey) {
         let broker = &self.acquired.broker;
         let principal = &self.principal;

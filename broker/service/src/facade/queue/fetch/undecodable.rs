@@ -16,8 +16,8 @@ use crate::facade::Broker;
 use crate::runtime::error::BrokerError;
 
 impl Leader {
-    /// Locks and rejects the batch, and returns the next position. There must be no records between
-    /// `from` and the batch.
+    /// Locks the records of `batch` and rejects them, as a worker would. Returns the queue's next
+    /// position. There must be no records between `from` and the batch.
     pub(super) async fn reject_batch(
         &self,
         broker: &Broker,

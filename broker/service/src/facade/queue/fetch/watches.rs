@@ -42,7 +42,8 @@ pub(super) struct Watches {
     next_token: usize,
 }
 
-/// A long poll on some partitions. It ends once one of them differs from its state in `known`.
+/// A long poll on some partitions. It ends once the state of any partition differs from that
+/// partition's entry in `known`.
 struct Watch<Known, Output> {
     known: BTreeMap<PartitionKey, Known>,
     started_at: Instant,
@@ -197,7 +198,8 @@ impl Watches {
         None
     }
 
-    /// Waits for a watch to end, and updates its cursors. Fails with the coordinator's error. It is cancel-safe.
+    /// Waits until a watch ends, and updates the cursors of the watched partitions. Fails if a
+    /// watch on the coordinator has failed. Cancel safe.
     pub(super) async fn wait(&mut self, cursors: &mut Cursors) -> Result<(), BrokerError> {
         let waiter = self.waiter.clone();
         let tokens = tokio::select! {
@@ -236,8 +238,9 @@ impl Watches {
         while let Some((known, positions)) = take_ended(&mut self.coordinator, context) {
             result = Poll::Ready(Ok(()));
             for ((key, known), position) in known.into_iter().zip(positions?) {
-                // Update only a cursor that is still at the watched position. If it has moved, an
-                // acquisition has returned a position that may be newer than this one.
+                // Update a cursor only if it still has the position from when the watch started. If
+                // the cursor has moved, a request for locks has returned a position, which may be
+                // newer than the watch's result.
                 if let Some(cursor) = cursors
                     .get_mut(&key)
                     .filter(|it| it.position == known && known != position)

@@ -48,9 +48,9 @@ impl DeadLetter {
     }
 }
 
-/// Returns the record copies of the leading letters, for one batch. It stops at a letter from
-/// another partition, or when the batch is full. The first record is returned even if it exceeds
-/// `bytes_max`.
+/// Builds one batch from the original records that the first letters contain. It stops at a letter
+/// from another partition, or when the batch is full. The first record is returned even if it
+/// exceeds `bytes_max`.
 pub(super) fn batch(letters: &[DeadLetter], records_max: usize, bytes_max: usize) -> Vec<Record> {
     let mut partitions =
         letters.chunk_by(|a, b| (&a.topic, a.partition) == (&b.topic, b.partition));

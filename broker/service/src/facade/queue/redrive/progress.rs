@@ -23,7 +23,8 @@ use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
-/// Serializes this broker's redrives of each queue, which would otherwise append the same letters.
+/// Makes this broker run one redrive per queue at a time. Two concurrent redrives of a queue would
+/// append the same letters twice.
 #[derive(Default)]
 pub(in crate::facade) struct RedriveLocks(parking_lot::Mutex<BTreeMap<GroupKey, Weak<Mutex<()>>>>);
 
@@ -104,8 +105,8 @@ impl Broker {
     }
 }
 
-/// Returns the key of the queue that stores the progress. It starts with the original key, so both
-/// belong to the same tenant.
+/// Returns the key of the helper queue that stores the redrive progress of the queue `key`. The new
+/// key starts with `key`, so both queues belong to the same tenant.
 fn progress_key(key: &GroupKey) -> Result<GroupKey, BrokerError> {
     GroupKey::parse(&format!("{key}{REDRIVE_SUFFIX}")).map_err(|error| {
         BrokerError::invalid(

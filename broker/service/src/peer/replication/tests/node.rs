@@ -118,7 +118,8 @@ pub(super) struct Node {
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
     reconciler: Mutex<(Reconciler, Replicas)>,
-    /// The ISR changes and reservations that this broker's partition leaders propose.
+    /// The requests of this broker's partition leaders to the quorum: to change an ISR, or to
+    /// reserve offsets for new records.
     pub(super) proposals: Arc<SharedProposals>,
     peers: Arc<Peers>,
     dir: tempfile::TempDir,
@@ -163,8 +164,9 @@ impl Nodes {
         self.runtime.block_on(task).expect("the task timed out")
     }
 
-    /// Like [`Nodes::run`], but applies the leaders' proposals meanwhile. The first append of a leader
-    /// epoch and a deletion need that. Only the proposing broker learns of the new image.
+    /// Like [`Nodes::run`], but also plays the quorum: it applies the commands that leaders propose
+    /// to `image`. A leader waits for such a command before its first append in an epoch, and
+    /// before a deletion. Only the proposing broker learns of the changed metadata.
     pub(super) fn run_with_quorum<T>(&self, image: &mut Image, task: impl Future<Output = T>) -> T {
         let mut task = pin!(task);
         loop {

@@ -24,7 +24,7 @@ struct ChecksumTransport {
     checksum: Arc<OnceLock<u32>>,
 }
 
-/// The body of the response that ends an upload: Google's to an insert, or S3's to
+/// The body of the response that ends an upload. Google sends it for an insert, and S3 for
 /// `CompleteMultipartUpload`.
 #[derive(Deserialize)]
 struct StoredObject {

@@ -46,8 +46,9 @@ oneof!(Outcome => AppendSuccess in append_success {
     Appended { appended: batch, duplicate, has_append_time }
         => Appended(Appended { batch, duplicate, has_append_time }),
     StartMoved(offset) => LogStartOffset(offset),
-    // `skipped_in` marks a result whose leader epoch the quorum must still confirm. The leader's
-    // broker does that before it responds to `WriteMarker`, so the field is not sent.
+    // `skipped_in` is set if the leader has skipped the marker, and must therefore confirm its
+    // leader epoch with the quorum. The leader's broker does so before it responds to
+    // `WriteMarker`, so the field need not be sent.
     Marked { offset, receipt; skipped_in } => Marked(Marked { offset, receipt }),
 });
 

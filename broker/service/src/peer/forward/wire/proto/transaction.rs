@@ -63,8 +63,9 @@ message!(CommitRun => CommitRun { first_offset => first_offset, last => last });
 
 message!(Receipt => MarkerReceipt { marker => marker, serial => serial, commits => commits });
 
-// In the protobuf message, a marker's receipt is a separate field beside the `oneof` of response
-// kinds. An older broker that does not know the field thus ignores it, and still reads the kind.
+// A response can carry a receipt, which describes the producer's last transaction marker in the
+// partition. In the protobuf message, the receipt is a separate field beside the `oneof` of
+// response kinds. An older broker thus ignores the unknown field, and still reads the kind.
 impl Proto<pb::TransactionResponse> for Response {
     fn to_proto(&self) -> pb::TransactionResponse {
         let (kind, receipt) = match self {
