@@ -22,7 +22,7 @@ pub(super) fn parse_integer(text: &str) -> Option<i64> {
     })
 }
 
-/// Formats an amount per second. A small one is not rounded to 0.
+/// Formats an amount per second. A small amount is not rounded to 0.
 pub(super) fn rate(value: f64) -> String {
     if value > 0.0 && value < 10.0 {
         format!("{:.1}", value.max(0.1))

@@ -172,8 +172,8 @@ impl Console {
                 .flat_map(|it| it.split(';'))
                 .filter_map(move |it| it.trim().strip_prefix(&prefix))
         });
-        // The second cookie may be left over from an earlier, longer session. So try the first one
-        // alone before joining them.
+        // Long session data is split over two cookies, but the second cookie may be left over from
+        // an earlier session. So try the first cookie alone before joining the two.
         let rest = second.next();
         first.find_map(|it| {
             self.verify(it)

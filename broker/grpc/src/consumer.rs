@@ -32,8 +32,9 @@ impl ConsumerService for Service {
         let reader = ConnectionInfo::of(&request).close_handle;
         let is_wait_only = request.metadata().contains_key(WAIT_ONLY_HEADER);
         let first_records = request.metadata().get(FIRST_RECORDS_HEADER);
-        // Accept this header only on the internal listener. A client could use it to keep its reads
-        // out of the metrics.
+        // A read with this header is left out of the metrics, because the forwarding broker counts
+        // it. A client could thus hide its reads, so accept the header only on the internal
+        // listener.
         let first_records = first_records.filter(|_| principal.is_internal());
         let first_records = first_records.and_then(|it| it.to_str().ok()?.parse().ok());
         let request = request.into_inner();

@@ -145,8 +145,9 @@ impl Cursors {
         }
     }
 
-    /// If this cursor must read from the tier, returns the offsets that the cursors queued after it
-    /// need from the tier too. The tier can then read them ahead.
+    /// If this cursor's next records are only in the tier, returns the ranges that the cursors
+    /// behind it in the queue will also read from the tier. The tier can then load those ranges in
+    /// advance.
     fn cold_after(&self, cursor_id: usize) -> Vec<ColdRange> {
         let cold_range = |id: &usize| self.cursors.get(id)?.cold_range();
         if cold_range(&cursor_id).is_none() {

@@ -168,8 +168,8 @@ fn failed_records(parts: &[PartResult]) -> Vec<v1::FailedRecord> {
 }
 
 /// Returns the delay after which the client may retry, or `None` if it should not. An idempotent
-/// batch is safe to retry even if it may already be stored. That also holds after a storage
-/// failure: another replica or the restarted broker then accepts the retry.
+/// batch is safe to retry even if it may already be stored. Such a batch is also worth retrying
+/// after a storage failure, because another replica or the restarted broker accepts the retry.
 fn retry_after(error: &BrokerError, is_idempotent: bool) -> Option<Duration> {
     match error.reason() {
         Reason::OutcomeUnknown | Reason::StorageFailed if is_idempotent => {

@@ -34,7 +34,7 @@ use super::transport::ConnectionInfo;
 
 /// Size of a gRPC message's prefix: a compression flag and a length.
 const PREFIX_BYTES: usize = 5;
-/// Memory of a message's entry in the queue.
+/// The memory that a message needs, beyond its own bytes, while it is queued for the handler.
 const ENTRY_BYTES: usize = 256;
 
 /// Counts the messages of one connection that hold memory but have not fully arrived. Each such
@@ -226,8 +226,8 @@ impl Reader {
         if reservation.is_none() && (!is_interleaved || memory.incomplete.is_half_free(tenant)) {
             let _paused = self.connection.status.pause();
             let take = timeout(MEMORY_WAIT_MAX, memory.ingest.take(tenant, bytes));
-            // A waiting request keeps its connection's buffers in memory, through its body. So stop
-            // waiting once the connection has closed.
+            // While a request waits for memory, its body keeps the connection's buffers allocated.
+            // So stop waiting once the connection has closed.
             let taken = self.connection.closed.run_until_cancelled(take).await;
             reservation = taken.and_then(Result::ok);
         }

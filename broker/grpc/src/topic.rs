@@ -365,9 +365,10 @@ fn parse_change(
         if paths.is_empty() {
             config.get(setting).is_some()
         } else {
-            // The mask path `config` includes the replication transport only if the request has
-            // extended settings. An older client does not know those settings, so it must not reset
-            // them when it writes back `config`.
+            // An older client does not know the extended settings, such as the replication
+            // transport, and must not reset them when it writes back `config`. So the path `config`
+            // in the update mask covers the replication transport only if the request has extended
+            // settings.
             let is_covered = extended.is_some() || setting.path != REPLICATION_TRANSPORT_PATH;
             (named("config") && is_covered) || named(setting.path)
         }

@@ -1,5 +1,6 @@
-//! Hand-written routes for the methods that carry batches. They bypass the generated servers, which
-//! would make an extra copy of each message, and cannot limit its elements.
+//! Hand-written routes for the methods that carry batches. They bypass the generated servers,
+//! because those servers make an extra copy of each message, and cannot limit the number of
+//! elements in a message's lists.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};

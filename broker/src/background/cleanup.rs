@@ -1,5 +1,5 @@
 //! Cleanup, such as retention and compaction, is paused after a restore or a recovery. This task
-//! sets the end time of the pause, and ends it then.
+//! sets the time at which the pause ends, and resumes cleanup at that time.
 
 use headwater_core::metadata::{Applied, Command};
 

@@ -32,8 +32,10 @@ pub struct PartitionPlan {
     pub local_copy: LocalCopy,
     /// The offset after the last record in the tier.
     pub tier_end_offset: Option<u64>,
-    /// New records get no offset below this one. It is exact unless the local log ends beyond the
-    /// offsets that the metadata knows. `None` if the partition gets no gap.
+    /// After a loss of records, a partition skips all offsets that the lost records may have had,
+    /// which leaves a gap. This is the lowest offset that the first new record can get. The record
+    /// gets a higher offset only if the local log extends beyond the offsets that are reserved in
+    /// the metadata. `None` if the partition skips no offsets.
     pub next_offset_min: Option<u64>,
 }
 
@@ -56,7 +58,8 @@ pub struct Plan {
     /// False if the plan uses only the survivor's disk.
     pub is_tier_read: bool,
     pub partitions: Vec<PartitionPlan>,
-    /// Topics that the survivor lacked, or had with older settings.
+    /// The topics that are taken from the tier, because the surviving broker lacked them or had
+    /// older settings for them.
     pub topics_from_tier: Vec<String>,
     pub vanished_topics: Vec<VanishedTopic>,
     /// Unreadable objects for which an older version was used.
@@ -68,8 +71,8 @@ pub struct Plan {
     pub lowered_offsets: Vec<LoweredOffset>,
     #[serde(flatten)]
     pub repeats: GroupsReport,
-    /// Whether group offsets that are on the surviving broker's disk, but in no backup, are moved
-    /// back to the log start.
+    /// Whether the recovery moves some group offsets back to the log start. This concerns the
+    /// offsets that are on the surviving broker's disk, but in no backup.
     pub rewinds_other_offsets: bool,
     #[serde(flatten)]
     pub settings: SettingsReport,
@@ -136,7 +139,7 @@ impl Recovery {
             .any(|(_, partition)| partition.tier.is_some())
     }
 
-    /// Adds the topics, settings, records and offsets that the tier has beyond this broker's.
+    /// Adds the topics, settings, records and offsets that the tier has and this broker lacks.
     pub async fn read_tier(
         &mut self,
         url: &str,
@@ -172,7 +175,7 @@ impl Recovery {
         let image = &planned.image;
         let others = image.brokers().filter(|broker| broker.id != self.own_id);
         let brokers_given_up: Vec<u32> = others.map(|broker| broker.id.0).collect();
-        // If the image cannot be recovered, `apply` reports that.
+        // Ignore a failure to recover the metadata here, because `apply` reports it.
         let recovered = planned.recovered_image().unwrap_or_default();
         let mut partitions = Vec::new();
         for topic in image.all_topics() {

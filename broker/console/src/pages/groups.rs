@@ -31,7 +31,8 @@ const COLUMNS: [Column; 7] = [
 ];
 /// Maximum number of groups per coordinator that a page holds in order to sort them.
 pub(super) const SORTED_MAX: usize = 2_000;
-/// Maximum number of groups without a sample whose lag is looked up.
+/// The lag of most groups comes from periodic samples. For a group that has no sample, a page looks
+/// the lag up. This is the maximum number of such lookups.
 const LOOKUPS_MAX: usize = 8;
 
 pub(super) fn state(group: &GroupSummary) -> Markup {

@@ -14,8 +14,8 @@ use crate::call::{Call, Reply, queue_link, redirect};
 use crate::format::{counted, quote};
 use crate::layout::{Page, empty, qualified};
 
-/// A redrive handles dead letters page by page. An HTTP request starts no new page once it has run
-/// for this long.
+/// A redrive handles dead letters in portions, called pages. After one HTTP request has run for
+/// this long, it starts no further portion.
 const DURATION_MAX: Duration = Duration::from_secs(10);
 
 /// Redrives page by page. The result has a page token if dead letters may remain.

@@ -62,7 +62,8 @@ impl Totals {
     }
 }
 
-/// Returns the number of a partition's `offsets` that lie in no gap.
+/// Counts a partition's `offsets`, leaving out gaps (the ranges of offsets that the partition
+/// skipped after a loss of records).
 pub(super) fn count_outside_gaps(topic: &Topic, partition: i32, offsets: Range<i64>) -> u64 {
     let [start, end] =
         [offsets.start, offsets.end].map(|it| Offset::from_i64(it).unwrap_or_default());

@@ -128,8 +128,8 @@ impl Field {
         }
     }
 
-    /// Returns a hint for the user if no searched record had a value that this condition could
-    /// compare.
+    /// Returns a hint for the user if the search never found a value that this condition can be
+    /// compared with.
     pub(super) fn hint(&self) -> Option<String> {
         let kind = match (self.is_ordered(), &self.number) {
             (false, _) => "",

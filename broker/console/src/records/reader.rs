@@ -205,19 +205,21 @@ impl Reader<'_> {
         Ok(bounds.log_start.get()..bounds.read_end().get())
     }
 
-    /// Returns the gaps that losses have left.
+    /// Returns the partition's gaps: the ranges of offsets that it skipped after losses of records.
     fn gaps(&self) -> Vec<Range<Offset>> {
         let key = self.topic.id.partition(PartitionIdx(self.partition));
         self.call.broker().image().gaps(key)
     }
 
-    /// Returns the number of `offsets` that lie in no gap.
+    /// Counts `offsets`, leaving out those that the partition skipped after a loss of records.
     pub(super) fn count(&self, offsets: Range<u64>) -> u64 {
         let offsets = Offset::new(offsets.start)..Offset::new(offsets.end);
         count_outside(offsets, self.gaps().into_iter())
     }
 
-    /// Returns `end`, or the start of the gap that the offset before it lies in.
+    /// Moves the exclusive `end` of a range back over a gap (offsets that were skipped after a loss
+    /// of records). With the gap `100..500`, an `end` from 101 to 500 becomes 100. Any other `end`
+    /// is returned unchanged.
     pub(super) fn before_gap(&self, end: u64) -> u64 {
         let mut gaps = self.gaps().into_iter();
         let gap = gaps.find(|gap| gap.start.get() < end && end <= gap.end.get());

@@ -1,7 +1,8 @@
 //! Converts between messages and protobuf's JSON mapping.
 //!
-//! `prost-reflect` converts all fields except the lists of records. Records support additional
-//! formats for keys and values, and each would need a kilobyte of memory as a `DynamicMessage`.
+//! `prost-reflect` converts all fields except the lists of records. Records are converted by hand
+//! for two reasons: their keys and values support additional formats, and each record would need a
+//! kilobyte of memory as a `DynamicMessage`.
 
 use std::fmt;
 use std::sync::LazyLock;

@@ -178,7 +178,8 @@ fn parse_bytes(
     }))
 }
 
-/// Returns the elements of an array, or none for `null`, and subtracts their number from `capacity`.
+/// Returns the elements of a JSON array; `null` counts as an empty array. `capacity` is the number
+/// of elements that the request may still have, and is reduced by the number returned.
 fn elements<'a>(array: &'a RawValue, capacity: &mut usize) -> Result<Vec<&'a RawValue>, String> {
     struct Elements(usize);
 

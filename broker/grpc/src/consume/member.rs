@@ -195,8 +195,8 @@ impl Member {
             .await
         {
             Err(error) if error.reason() == Reason::MemberReplaced => error,
-            // Even if the request has failed, the coordinator removes the member after its session
-            // timeout.
+            // Report the member as removed even if the `Leave` request has failed. The coordinator
+            // then removes the member when its session times out.
             _ => BrokerError::from(Rejection::UnknownMember {
                 group: self.group.clone(),
                 member: self.caller.member.clone(),

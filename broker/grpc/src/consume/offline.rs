@@ -16,8 +16,8 @@ use tokio_util::task::AbortOnDropHandle;
 #[derive(Default)]
 pub(super) struct OfflinePartitions {
     keys: BTreeSet<PartitionKey>,
-    /// Ends when one of them is readable. It is a task, because a lookup on a frozen leader would
-    /// delay the other partitions.
+    /// A task that ends when one of the partitions in `keys` is readable. It runs apart from the
+    /// stream, because a lookup on a frozen leader would delay the stream's other partitions.
     watcher: Option<AbortOnDropHandle<()>>,
 }
 
@@ -44,7 +44,8 @@ impl OfflinePartitions {
         self.watcher.as_ref().is_some_and(|it| it.is_finished())
     }
 
-    /// Waits until [`OfflinePartitions::has_recovered`]. It must not be called after that.
+    /// Waits until [`OfflinePartitions::has_recovered`] is true. Do not call this method once that
+    /// is the case.
     pub(super) async fn recovered(&mut self) {
         match &mut self.watcher {
             Some(watcher) => drop(watcher.await),

@@ -45,7 +45,8 @@ pub(super) struct Responses {
     paused: Vec<Cursor>,
     /// Cursors whose last read failed. They are not read until the client seeks to another offset.
     failed: Vec<Cursor>,
-    /// The start positions of the failed cursors that never had an offset.
+    /// The start positions, such as a timestamp, whose lookup has failed. The cursors of these
+    /// partitions are in `failed`, and hold only a placeholder offset.
     unresolved: BTreeMap<PartitionKey, Position>,
     offline: OfflinePartitions,
     /// Assigned partitions that the client reads directly from their leaders.

@@ -48,8 +48,8 @@ impl Receipt {
     }
 }
 
-/// Returns the owner of a fetch's locks. It starts with a NUL character, so it cannot equal the
-/// member id of a Kafka client.
+/// Returns the member id that owns the record locks of one fetch. The id starts with a NUL
+/// character, so it cannot equal the member id of a Kafka client.
 pub(super) fn lock_owner(token: Uuid, principal: &Principal) -> MemberId {
     MemberId::new(&format!("\0{}{principal}", token.simple()))
         .expect("a member id fits a token and a principal's name")

@@ -121,8 +121,8 @@ async fn open(
 }
 
 struct WorkerStream {
-    /// Its `interrupt` is cancelled once it has asked to drain, which permanently withdraws its
-    /// credit for further deliveries.
+    /// When the worker asks to drain, `worker.interrupt` is cancelled. From then on, the stream
+    /// starts no further fetch, whatever credit the worker has.
     worker: Worker,
     credit: watch::Sender<usize>,
     events: mpsc::Sender<Event>,
@@ -144,8 +144,9 @@ impl WorkerStream {
                 (Err(error.into()), false)
             }
         };
-        // Release the locks only if the worker has ended the stream. An expired login closes both
-        // directions too, and so looks the same; check for that.
+        // Release the locks only if the worker has ended the stream. When a login expires, the
+        // broker closes both directions of the stream, which looks as if the worker had ended it.
+        // So also check that the login is still valid.
         if is_ended_by_worker && broker.check_session(&self.worker.principal).is_ok() {
             Box::pin(session.close()).await;
         } else {
@@ -195,11 +196,13 @@ impl WorkerStream {
         future::pending().await
     }
 
-    /// Fetches once the worker has credit, and the connection has taken the previous message.
+    /// Fetches records once the worker has credit and the connection has taken the previous
+    /// message.
     ///
-    /// A drain must not drop a running fetch, which may have locked records for this session. After
-    /// `drained`, the worker may crash or end the stream, and that would fail their deliveries. So
-    /// the fetch is interrupted, and its records are sent first.
+    /// When the worker asks to drain, a running fetch may already have locked records for it. If
+    /// that fetch were dropped, the worker could end the stream while those locks still exist, and
+    /// the records would count as failed deliveries. So the fetch is interrupted instead, and its
+    /// records are sent before the message `drained`.
     async fn deliver(&self) -> Result<(), BrokerError> {
         let interrupt = &self.worker.interrupt;
         let ready = async {

@@ -17,8 +17,8 @@ use crate::tier::BrokerTier;
 const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(2);
 const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(60);
 
-/// Raises `TIER_HOLDING` for each hold until it is released. Returns once none is left, because
-/// only a restore places holds.
+/// Raises the finding `TIER_HOLDING` for each hold until that hold is released. Only a restore
+/// places holds, so no new hold can appear, and the task returns once none is left.
 pub(crate) async fn report_holds(tier: Arc<BrokerTier>, findings: Findings) {
     let mut held = None;
     let mut interval = CHECK_INTERVAL_MIN;

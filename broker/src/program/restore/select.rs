@@ -20,7 +20,7 @@ const CLUSTERS_LISTED_MAX: usize = 64;
 #[error("the bucket has no cluster of this name")]
 pub(crate) struct FirstStart;
 
-/// Selects the cluster from which the new cluster, that of `new_tier`, is restored.
+/// Selects the old cluster to restore from. `new_tier` is the tier of the new cluster, and
 /// `requested_cluster` is the user's choice, if any.
 pub(super) async fn select_cluster(
     new_tier: &Tier,

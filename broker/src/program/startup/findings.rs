@@ -44,10 +44,13 @@ pub(super) fn add_findings(
     }
 }
 
-/// Raises a finding if the host rebooted without a clean shutdown and there are single-replica
-/// topics with durability `replicated`. Such topics acknowledge records before they are synced, so
-/// those records may be lost. That is the accepted trade-off of this durability, but the loss must
-/// be reported. From `GAPS_LEVEL`, the metadata records it instead.
+/// Raises a finding if records may have been lost in a power failure. Single-replica topics with
+/// durability `replicated` acknowledge records before they are synced. Those records may be lost if
+/// the host reboots without a clean shutdown. That is the accepted trade-off of this durability,
+/// but the loss must be reported.
+///
+/// If the cluster's feature level is at least `GAPS_LEVEL`, the metadata records such a loss, and
+/// this function does nothing.
 pub(super) fn add_loss_finding(
     findings: &Findings,
     last_run: &StartupState,

@@ -29,8 +29,9 @@ pub(super) struct RecoveryServer {
     pub(super) restart: CancellationToken,
     /// Held while files of a recovery are written.
     pub(super) files: Arc<Mutex<()>>,
-    /// Set once the cluster's lineage is stored in the tier. The operator repeats its request in
-    /// every reconciliation, and this cache answers the repeats without a request to the bucket.
+    /// Caches the cluster's lineage (the object with its name and ancestry) once it is stored in
+    /// the tier. The operator repeats its request in every reconciliation, and this cache answers
+    /// the repeats without a request to the bucket.
     pub(super) lineage: OnceCell<Lineage>,
 }
 

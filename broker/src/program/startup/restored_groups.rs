@@ -98,8 +98,8 @@ async fn wait_for_logs(
                 continue;
             };
             handle.publisher.wait_opened().await;
-            // Wait until the leader serves. By then it has replaced any records that conflict with
-            // the tier.
+            // Wait until the partition's leader serves requests. By then the leader has replaced
+            // any local records that conflict with the tier.
             let is_pending = || {
                 handle
                     .published()

@@ -144,8 +144,9 @@ impl LogsOpen {
         Some(transfers)
     }
 
-    /// Starts the task that proposes the leaders' ISR changes and reservations. Even a broker without
-    /// peers needs it, and in-flight appends wait for it until the last client has been served.
+    /// Starts the task that sends the requests of partition leaders to the quorum: ISR changes, and
+    /// reservations of offsets for new records. An append can wait for such a reservation. So even
+    /// a broker without peers needs the task, and it runs until the last client has been served.
     fn start_leader_proposals(&mut self) {
         let LogsOpen { base, data, .. } = self;
         let (proposals, metadata) = (data.replication.proposals.clone(), data.metadata.clone());
