@@ -42,8 +42,7 @@ pub struct QueueFetch {
 pub struct QueueFetched {
     /// The partitions in which records were locked, each listed once.
     pub partitions: Vec<QueueRecords>,
-    /// The partitions that cannot be read now, each with its error. None of them is in
-    /// `partitions`.
+    /// The partitions that cannot be read now, each with its error.
     pub errors: Vec<(PartitionKey, BrokerError)>,
     pub has_no_topics: bool,
     /// Whether a record has failed so often that it may crash its worker.
