@@ -57,7 +57,9 @@ impl Simulation {
         let (view, end) = (&state.view, state.high_watermark);
         let start = view.log_start();
         history.highest_log_start = start.max(history.highest_log_start);
-        let is_deletable = start <= history.deletable_end || history.is_internal;
+        let is_deletable = start <= history.deletable_end
+            || history.is_internal
+            || history.gaps.joins(history.deletable_end, start);
         assert!(is_deletable, "{id} has deleted {key:?} up to {start}");
         if let Some(epoch) = state.serving_epoch {
             history.check_deletion(id, epoch, start);

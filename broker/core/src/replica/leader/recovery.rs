@@ -1,9 +1,10 @@
 //! A leader's recovery from a loss of committed records, as in KIP-704.
 //!
-//! 1. The leader truncates the records that another leader may have replaced, or resets its log to
-//!    the tier's end if that is higher.
-//! 2. It reports its log end to the quorum. The lost records may have used any offset from there to
-//!    the end of the granted offsets, so the quorum records that range as a gap, to be skipped.
+//! 1. The leader's log may end with uncommitted records, at offsets where another leader has since
+//!    committed different ones. It truncates those, or resets its log to the tier's end if that is
+//!    higher.
+//! 2. It reports its log end to the quorum. Leaders append only below a limit in the metadata, so the
+//!    lost records lie between that end and the limit. The quorum records this range as a gap.
 //! 3. It covers the gap with fillers (batches that take up offsets but hold no data), and serves
 //!    reads once the fillers are committed.
 //!
@@ -91,17 +92,28 @@ impl Leader {
     pub(in crate::replica) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
         if let Some(end) = self.conflict_start(local).filter(|_| !local.failed) {
             match local.log.truncate(end) {
-                // The batch at `end` starts below the local log start, so it cannot be removed.
-                // This happens if the log start lies within a gap (the offsets skipped after an
-                // earlier loss) that this replica has missed. Keeping the remaining records is
-                // safe: they lie in that gap too, so no other record can have their offsets.
-                Err(LogError::OutOfRange { .. }) => self.keeps_conflict = true,
+                Err(LogError::OutOfRange { .. }) => self.drop_untruncatable(local)?,
                 result => result?,
             }
             local.lower_commit_to_end();
         }
         local.reset_to_tier_end(self.epoch)?;
         self.initial_end = self.initial_end.min(LogEnd::of(&local.log));
+        Ok(())
+    }
+
+    /// Handles a log that cannot be truncated, because it starts in the middle of a batch that would
+    /// have to go. Its replica has deleted records that a loss has since replaced with a gap, so all its
+    /// remaining records lie in that gap too.
+    fn drop_untruncatable(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
+        // A reset must move the log forward. The skipped offset lies in the gap.
+        let start = local.log.end().plus(1);
+        let has_tiered_records = local.log.log_start() < local.log.local_start();
+        if start <= self.reservations.gap_end() && !has_tiered_records {
+            return local.reset(start, start, &[]);
+        }
+        // A reset would hide the tier's records, or skip an offset that a mirror needs.
+        self.keeps_conflict = true;
         Ok(())
     }
 

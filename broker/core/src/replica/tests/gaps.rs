@@ -309,3 +309,22 @@ fn each_planted_bug_is_found() {
         a_deposed_leader_gives_up_the_tail_that_its_successor_has_replaced,
     );
 }
+
+#[test]
+fn a_log_that_starts_inside_a_missed_gap_serves_none_of_its_records() {
+    let (mut cluster, _) = lose_two_records(1);
+    // Broker 1 has not learned of the election. Its retention moves the log start into the batch of
+    // the offsets 3 and 4.
+    cluster
+        .broker(1)
+        .replica
+        .local
+        .move_start(at(4), &mut Vec::new());
+    cluster.settle(&[3]);
+    cluster.fence(3);
+    cluster.elect_unclean(1);
+    let limit = cluster.limit();
+    assert_eq!(cluster.commit(&[1], 1), limit);
+    assert!(cluster.broker(1).replica.log().log_start() >= at(5));
+    assert_eq!(cluster.records(1), [limit]);
+}

@@ -39,6 +39,11 @@ impl GapHistory {
         self.used_end = if is_reused { lost.start } else { old.used_end };
     }
 
+    /// Whether one gap reaches from `from` to `to`, so that no record lies between them.
+    pub(in crate::cluster) fn joins(&self, from: Offset, to: Offset) -> bool {
+        self.covers(&(from..to))
+    }
+
     fn covers(&self, offsets: &Range<Offset>) -> bool {
         let contains = |gap: &Range<Offset>| gap.start <= offsets.start && offsets.end <= gap.end;
         self.recorded.iter().any(contains)
