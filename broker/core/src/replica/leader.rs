@@ -127,9 +127,9 @@ impl Leader {
         let others = followers.iter().map(|peer| peer.broker);
         self.removal_offsets
             .reset(in_sync, others.chain(absent.iter().copied()));
-        // Compacted batches in this log may rely on later records that only the old leader had.
-        // After an unclean election those records never arrive, so make compaction forget the
-        // offsets beyond the log end.
+        // A follower that copies a compacted log also copies how far that log is compacted, which can
+        // be beyond its own end. As the leader it appends new records there, so it must not count
+        // those offsets as compacted.
         local.log.rewind_compaction(local.log.end());
         if partition_epoch != self.in_sync.partition_epoch() {
             self.resign_in_favor_of = None;

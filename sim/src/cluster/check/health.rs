@@ -62,7 +62,7 @@ impl Simulation {
             // Require no progress from this consumer. If records may have been lost, or the history
             // is incomplete, the log may have an open transaction that the history does not know.
             // That transaction would block the consumer.
-            Isolation::Committed if history.may_lose() || history.has_gap => Offset::ZERO,
+            Isolation::Committed if history.may_lose() || history.is_incomplete => Offset::ZERO,
             Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
         };
         let is_waiting = exists && is_reachable && !history.is_abandoned && position < end;

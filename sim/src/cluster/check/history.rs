@@ -75,7 +75,7 @@ pub(in crate::cluster) struct History {
     /// Whether the history may be incomplete, because a new leader's log started at or beyond the
     /// history's end. The history then continues from that log start, and does not know all earlier
     /// records.
-    pub(super) has_gap: bool,
+    pub(super) is_incomplete: bool,
     /// Whether the topic has ever had durability `replicated`.
     pub(super) has_unsynced_commits: bool,
     /// Whether the topic has ever had durability `fsync`.
@@ -185,10 +185,10 @@ impl History {
             Some((first, _)) => offset < *first,
             None => header.end_offset() <= self.end,
         };
-        if self.has_gap && is_before_history {
+        if self.is_incomplete && is_before_history {
             return;
         }
-        let is_contiguous = offset == self.end || (self.has_gap && self.batches.is_empty());
+        let is_contiguous = offset == self.end || (self.is_incomplete && self.batches.is_empty());
         assert!(
             is_contiguous,
             "{machine} has a batch at {offset}, where none begins"
@@ -245,7 +245,7 @@ impl History {
         }
         if end <= log_start && log_start > Offset::ZERO {
             // Nothing shows whether the leader's deleted records were those of the history.
-            (self.has_gap, self.end) = (true, log_start);
+            (self.is_incomplete, self.end) = (true, log_start);
             self.batches.clear();
         }
         self.compaction.truncate(lost, self.end);
@@ -275,8 +275,8 @@ impl History {
         offset.is_some_and(|offset| *offset < self.highest_log_start)
     }
 
-    fn is_in_gap(&self, offset: Offset) -> bool {
-        self.has_gap && self.batches.range(..=offset).next().is_none()
+    fn is_unknown_at(&self, offset: Offset) -> bool {
+        self.is_incomplete && self.batches.range(..=offset).next().is_none()
     }
 
     /// Checks a leader's acknowledgement of a batch.
@@ -297,7 +297,7 @@ impl History {
             let highest = self.acknowledged_sequences.entry(producer.id).or_default();
             *highest = producer.base_sequence.max(*highest);
         }
-        if request.acks == Acks::All && self.covers(epoch) && !self.is_in_gap(offset) {
+        if request.acks == Acks::All && self.covers(epoch) && !self.is_unknown_at(offset) {
             let (id, committed) = (request.id, self.offsets.get(&request.id));
             assert_eq!(
                 committed,

@@ -178,7 +178,7 @@ impl History {
             .as_ref()
             .or(known)
             .is_some_and(|known| known.bytes() == batch.bytes());
-        if is_equal || self.is_in_gap(offsets.start) {
+        if is_equal || self.is_unknown_at(offsets.start) {
             return Ok(());
         }
         if !is_compacted(header) && !self.has_lost_flag(batch) {

@@ -38,7 +38,10 @@ impl History {
     /// Whether records may have been lost, including by an election whose leader has not started
     /// yet. A disaster counts only if it lost records.
     pub(in crate::cluster) fn may_have_lost(&self) -> bool {
-        self.has_lost() || self.has_gap || self.may_lose() || self.loss_epoch > self.first_epoch
+        self.has_lost()
+            || self.is_incomplete
+            || self.may_lose()
+            || self.loss_epoch > self.first_epoch
     }
 
     pub(in crate::cluster) fn lost_batches(&self) -> impl Iterator<Item = &Batch> {

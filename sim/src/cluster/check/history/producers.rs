@@ -27,7 +27,7 @@ impl History {
         let expected = known.unwrap_or(first);
         let may_skip =
             is_resent_first && sequence > expected && self.may_have_lost_batch_of(producer);
-        let is_unknown = self.is_forgotten(batch) || (self.has_gap && known.is_none());
+        let is_unknown = self.is_forgotten(batch) || (self.is_incomplete && known.is_none());
         assert!(
             sequence == expected || Exemption::ProducerStateLost.applies_if(may_skip || is_unknown),
             "producer {id} is out of order at {}: {sequence} instead of {expected}",

@@ -329,8 +329,8 @@ fn a_log_counts_as_far_as_it_agrees_with_the_recorded_epochs() {
         gaps: vec![gap],
         ..OffsetBounds::default()
     };
-    let cases: [(&[(u32, u64)], u64, u64); 7] = [
-        (&[(6, 30), (8, 40)], 45, 45),
+    let cases = [
+        (&[(6, 30), (8, 40)][..], 45, 45),
         (&[(4, 20)], 25, 25),
         (&[(4, 20)], 35, 30),
         (&[(4, 20), (5, 28)], 60, 28),
