@@ -32,8 +32,17 @@ async fn grant_as_needed(
     needs: &[(Action, &str)],
     mut call: impl AsyncFnMut() -> String,
 ) {
+    // The image's revision would not do, because a partition's first append also raises it.
+    let settings = || {
+        let image = cluster.brokers[0].broker.image();
+        let topics = image.topics().map(|it| (it.id, it.revision));
+        let groups = image
+            .configured_groups()
+            .map(|it| (it.clone(), image.group_settings(it)));
+        (Vec::from_iter(topics), Vec::from_iter(groups))
+    };
     for &(action, topic) in needs {
-        let revision = cluster.brokers[0].broker.image().revision();
+        let before = settings();
         let error = call().await;
         // Errors for Kafka clients do not name the topic, so compare without the name.
         let error = error.replace(&format!("topic default/{topic}"), "this topic");
@@ -41,7 +50,7 @@ async fn grant_as_needed(
             error.contains(&format!("no {} permission on this topic", action.name())),
             "{action:?}: {error}"
         );
-        assert_eq!(cluster.brokers[0].broker.image().revision(), revision);
+        assert_eq!(settings(), before);
         cluster.change([allow(BOB, action, Topic, topic)]).await;
     }
     assert_eq!(call().await, "");
