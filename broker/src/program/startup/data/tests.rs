@@ -5,12 +5,14 @@ use std::path::Path;
 use headwater_core::ids::{ClusterId, StorageId, TopicId};
 use headwater_core::metadata::{CreateTopic, TopicConfig};
 use headwater_core::names::TopicName;
+use headwater_core::replica::Rejection;
 use headwater_log::PartitionKey;
 use headwater_log::sim::{SimDisk, Survival};
 
 use tokio::sync::watch;
 
 use super::*;
+use crate::metadata::leader_proposals;
 use crate::runtime::net::Listeners;
 use crate::storage::partition::handle::PartitionHandle;
 
@@ -85,6 +87,21 @@ fn partition(broker: &OpenData) -> Arc<PartitionHandle> {
     broker.registry.get(key).unwrap()
 }
 
+/// Appends a record. Meanwhile it proposes the leader's reservation of offsets, which a task of a
+/// running broker would do.
+fn append(broker: &OpenData) -> Result<(), Rejection> {
+    let partition = partition(broker);
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .build();
+    runtime.unwrap().block_on(async {
+        tokio::select! {
+            result = tokio::task::spawn_blocking(move || partition.append_one()) => result.unwrap().map(drop),
+            () = leader_proposals::run(&broker.replication.proposals, &broker.metadata) => unreachable!(),
+        }
+    })
+}
+
 /// Returns the disk of a broker that stored `records` records and then lost power, with
 /// `free_bytes` left.
 fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
@@ -93,7 +110,7 @@ fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
     let broker = open_on(&disk, reserve).unwrap();
     create_topic(&broker);
     for _ in 0..records {
-        partition(&broker).append_one().unwrap();
+        append(&broker).unwrap();
     }
     let crashed = disk.crash(Survival::Nothing);
     // Copy the reserve file to the crashed disk, because space that was only preallocated does not
@@ -110,11 +127,11 @@ fn startup_on_a_full_disk_recovers_and_rejects_records_until_space_is_freed() {
     let disk = full_disk(50, "1MiB", 0);
     let broker = open_on(&disk, "1MiB").unwrap();
     assert_eq!(high_watermark(&broker), 50);
-    let rejected = partition(&broker).append_one().unwrap_err().to_string();
+    let rejected = append(&broker).unwrap_err().to_string();
     assert!(rejected.contains("storage is full"), "{rejected}");
     disk.set_capacity(LARGE_CAPACITY);
     broker.storage.check_space().unwrap();
-    partition(&broker).append_one().unwrap();
+    append(&broker).unwrap();
 }
 
 #[test]
