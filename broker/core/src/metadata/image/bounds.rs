@@ -236,17 +236,21 @@ impl OffsetBounds {
     /// Records the offsets to skip after a loss: from the leader's log end to the offset limit plus
     /// `loss.margin`.
     fn add_gap(&mut self, reservation: &Reservation, loss: PendingLoss) {
-        let mut start = reservation.end;
-        let end = self.limit.max(start).plus(loss.margin);
-        while let Some(touched) = self.gaps.pop_if(|gap| start <= gap.end) {
-            start = start.min(touched.start);
+        let mut new = Gap {
+            leader_epoch: reservation.leader_epoch,
+            start: reservation.end,
+            end: self.limit.max(reservation.end).plus(loss.margin),
+        };
+        while let Some(touched) = self.gaps.pop_if(|gap| new.start <= gap.end) {
+            // The merged gap keeps the epoch in which its start was recorded. A log that has the
+            // earlier gap's fillers then does not count as having missed it.
+            if touched.start < new.start {
+                new.leader_epoch = touched.leader_epoch;
+                new.start = touched.start;
+            }
         }
-        if start < end {
-            self.gaps.push(Gap {
-                leader_epoch: reservation.leader_epoch,
-                start,
-                end,
-            });
+        if new.start < new.end {
+            self.gaps.push(new);
         }
         let surplus = self.gaps.len().saturating_sub(RECORDED_GAPS_MAX);
         self.gaps.drain(..surplus);

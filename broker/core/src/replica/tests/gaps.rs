@@ -328,3 +328,21 @@ fn a_log_that_starts_inside_a_missed_gap_serves_none_of_its_records() {
     assert!(cluster.broker(1).replica.log().log_start() >= at(5));
     assert_eq!(cluster.records(1), [limit]);
 }
+
+#[test]
+fn a_leader_keeps_the_fillers_of_a_gap_that_a_later_loss_has_extended() {
+    let mut cluster = Cluster::new(1, 1);
+    cluster.commit(&[1], 3);
+    let lose = |cluster: &mut Cluster| {
+        cluster.restart(1, LostWrites::Any);
+        cluster.reconcile(1);
+    };
+    lose(&mut cluster);
+    cluster.settle(&[1]);
+    let filled_end = cluster.broker(1).end();
+    lose(&mut cluster);
+    // The quorum extends the gap, but the leader stops before it learns of that.
+    cluster.propose(1);
+    lose(&mut cluster);
+    assert_eq!(cluster.broker(1).end(), filled_end);
+}
