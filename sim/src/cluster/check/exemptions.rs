@@ -19,6 +19,7 @@ pub(in crate::cluster) enum Exemption {
     OffsetsReused,
     ProducerStateLost,
     RewoundGroup,
+    SurvivorsUncommittedTail,
     UnrecordedLoss,
     ValueReplacedByLostRecord,
 }

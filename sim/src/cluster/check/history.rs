@@ -193,7 +193,7 @@ impl History {
             is_contiguous,
             "{machine} has a batch at {offset}, where none begins"
         );
-        self.gaps.check_new(machine, &batch);
+        self.gaps.check_new(machine, &batch, self.first_epoch);
         self.check_sequence(&batch);
         if !self.is_internal && !self.is_mirrored(&batch) && !header.is_control() {
             let id = BatchId::of(&batch);

@@ -10,8 +10,8 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use super::oracle::{Bound, Expected};
-use crate::cluster::check::Exemption;
 use crate::cluster::check::History;
+use crate::cluster::check::{Exemption, records_of};
 use crate::cluster::clients::BatchId;
 use crate::cluster::simulation::Simulation;
 
@@ -85,9 +85,15 @@ impl Simulation {
             end >= end_min,
             "{key:?} returns up to {end}, although {holder} had it up to {end_min}"
         );
-        if let Some((until_ms, (offset, last))) =
-            until_ms.zip(history.batches.range(start.min(end)..end).next_back())
-        {
+        // The tier may have replaced a marker, an aborted batch or a compacted one with a filler. A
+        // restore keeps a filler whatever its time, because it has no records.
+        let mut kept = history.batches.range(start.min(end)..end);
+        let last = kept.rfind(|(offset, batch)| {
+            let mut records = records_of(batch).into_iter();
+            !history.is_hidden(**offset)
+                && records.any(|it| !history.compaction.may_be_removed(it.offset))
+        });
+        if let Some((until_ms, (offset, last))) = until_ms.zip(last) {
             assert!(
                 last.header().max_timestamp_ms <= until_ms,
                 "{key:?} keeps {offset}, which is after the point in time"

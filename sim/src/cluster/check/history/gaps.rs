@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use headwater_core::metadata::Partition;
-use headwater_record::{Batch, Offset};
+use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::History;
 use crate::cluster::check::Exemption;
@@ -56,13 +56,23 @@ impl GapHistory {
         header.is_filler() && header.producer.is_none() && self.recorded.iter().any(ends_gap)
     }
 
-    /// Checks a batch that the history does not have yet.
-    pub(super) fn check_new(&mut self, machine: MachineId, batch: &Batch) {
+    /// Checks a batch that the history does not have yet. `first_epoch` is the first leader epoch
+    /// after the last disaster.
+    pub(super) fn check_new(
+        &mut self,
+        machine: MachineId,
+        batch: &Batch,
+        first_epoch: LeaderEpoch,
+    ) {
         let header = batch.header();
         let offset = header.base_offset;
+        // A quorum recovery keeps the survivor's whole log, because its metadata may be too old to show
+        // which records another leader has replaced.
+        let is_from_survivor = header.leader_epoch < first_epoch;
         if !header.is_filler() {
             assert!(
-                self.used_end <= offset,
+                self.used_end <= offset
+                    || Exemption::SurvivorsUncommittedTail.applies_if(is_from_survivor),
                 "{machine} has used the offset {offset} again; those up to {} were committed",
                 self.used_end
             );
