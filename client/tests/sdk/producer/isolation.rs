@@ -200,7 +200,19 @@ fn failed_and_abandoned_records_are_counted_on_standard_error() {
     let counts: Vec<u32> = log.lines().filter_map(count).collect();
     assert_eq!(counts.iter().sum::<u32>(), 50, "{log}");
     assert!(counts.len() < 50, "{log}");
-    assert!(log.contains("may not be stored, 3 in all"), "{log}");
+    // While the runtime shuts down, the producer may still notice that its connection has ended. It
+    // then reports the pending records as failed instead of as abandoned.
+    let pending_count = |line: &str| -> Option<u32> {
+        let (before, _) = line
+            .split_once(" in all")
+            .filter(|_| count(line).is_none())?;
+        before.rsplit(' ').next()?.parse().ok()
+    };
+    assert_eq!(
+        log.lines().filter_map(pending_count).sum::<u32>(),
+        3,
+        "{log}"
+    );
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{stdout}");
 }
