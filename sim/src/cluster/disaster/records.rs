@@ -7,11 +7,10 @@ use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
 use headwater_core::node::PublishedState;
 use headwater_log::PartitionKey;
-use headwater_record::Offset;
+use headwater_record::{Batch, Offset};
 
 use super::oracle::{Bound, Expected};
-use crate::cluster::check::History;
-use crate::cluster::check::{Exemption, records_of};
+use crate::cluster::check::{Exemption, History, records_of};
 use crate::cluster::clients::BatchId;
 use crate::cluster::simulation::Simulation;
 
@@ -86,13 +85,18 @@ impl Simulation {
             "{key:?} returns up to {end}, although {holder} had it up to {end_min}"
         );
         // The tier may have replaced a marker, an aborted batch or a compacted one with a filler. A
-        // restore keeps a filler whatever its time, because it has no records.
-        let mut kept = history.batches.range(start.min(end)..end);
-        let last = kept.rfind(|(offset, batch)| {
+        // restore keeps such fillers at its end whatever their time, because they have no records.
+        let may_be_filler = |offset: Offset, batch: &Batch| {
             let mut records = records_of(batch).into_iter();
-            !history.is_hidden(**offset)
-                && records.any(|it| !history.compaction.may_be_removed(it.offset))
-        });
+            history.is_hidden(offset)
+                || records.all(|it| history.compaction.may_be_removed(it.offset))
+        };
+        let last = history
+            .batches
+            .range(start.min(end)..end)
+            .rfind(|(offset, batch)| {
+                Some(batch.header().max_timestamp_ms) <= until_ms || !may_be_filler(**offset, batch)
+            });
         if let Some((until_ms, (offset, last))) = until_ms.zip(last) {
             assert!(
                 last.header().max_timestamp_ms <= until_ms,
