@@ -105,15 +105,15 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::QueueAcceptsStaleReceipt, Queues, 311_742_419_695),
     (Bug::QueueIgnoresLoss, Queues, 5),
     (Bug::TransferChecksumIgnored, Transfers, 787_964_689_446),
-    (Bug::TransferNeverTimesOut, Transfers, 15),
+    (Bug::TransferNeverTimesOut, Transfers, 30),
     (Bug::TransferReferencedEarly, Transfers, 1),
     (Bug::TransferOrphansKept, Transfers, 1),
-    (Bug::OffsetLimitIgnored, Losses, 1),
-    (Bug::ConflictingLogLeads, Losses, 1),
-    (Bug::LossLeavesNoGap, Losses, 1),
+    (Bug::OffsetLimitIgnored, Losses, 874_006_298_077),
+    (Bug::ConflictingLogLeads, Losses, 911_483_742_241),
+    (Bug::LossLeavesNoGap, Losses, 20_171_812_210),
     (Bug::FollowerIgnoresLoss, Losses, 1),
     (Bug::CommitIgnoresLoss, Losses, 10),
-    (Bug::DeletionUnrecorded, Losses, 1),
+    (Bug::DeletionUnrecorded, Losses, 585_032_522_145),
 ];
 
 /// The bugs that few or no seeds reach, so that a test or the model checker must find them. They
