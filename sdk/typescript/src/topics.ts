@@ -125,7 +125,7 @@ export class Topics {
 }
 
 /** The API returns some settings in `extendedConfig`, beside the topic. This merges them into the topic's settings. */
-function decode(response: GetTopicResponse): Topic {
+function decode(response: Pick<GetTopicResponse, "topic" | "extendedConfig">): Topic {
   const topic = response.topic as Topic;
   if (!response.extendedConfig) return topic;
   const { replicationTransport = ReplicationTransport.DIRECT } = response.extendedConfig;
