@@ -11,6 +11,7 @@
 //! - [`metadata`]: cluster metadata (brokers, topics, leaders) and the data directory's identity.
 //! - [`nearest`]: reads from a follower in the consumer's rack.
 //! - [`node`]: the decisions of one broker process, which tie the other modules together.
+//! - `offset_reuse`: the safeguards for partitions in which a loss leaves no gap.
 //! - [`peer`]: addresses of other brokers, routing and forwarding.
 //! - [`placement`]: replica and leader placement.
 //! - [`produce`]: partitions and sequences of plain records.
@@ -98,6 +99,7 @@ pub mod monitor;
 pub mod names;
 pub mod nearest;
 pub mod node;
+mod offset_reuse;
 mod pb;
 pub mod peer;
 pub mod placement;

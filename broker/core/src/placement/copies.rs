@@ -12,6 +12,7 @@ use headwater_record::Offset;
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, LogEnd, Partition, RECOVERY_LEVEL};
+use crate::offset_reuse::{LogEnds, lacks_committed};
 
 /// The log of a replica or a former replica.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,30 +47,13 @@ impl LogCopy {
     /// Describes a log whose partition has no leader epochs in the metadata, as below feature level
     /// 14. Such logs are ranked by the last record that each replica knows to be committed.
     pub(crate) fn without_recorded_epochs(view: &LogView, commit_mark: Offset) -> LogCopy {
-        let epoch_before =
-            |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));
-        let last = epoch_before(view.end());
-        let committed = commit_mark.min(view.end());
+        let ends = LogEnds::of(view, commit_mark);
         LogCopy {
-            end: LogEnd {
-                leader_epoch: last.map(|(epoch, _)| epoch).or(view.last_epoch()),
-                offset: view.end(),
-            },
-            epoch_start: last.map_or(view.end(), |(_, start)| start),
-            committed: epoch_before(committed).map(|(epoch, _)| LogEnd {
-                leader_epoch: Some(epoch),
-                offset: committed,
-            }),
+            end: ends.end,
+            epoch_start: ends.epoch_start,
+            committed: ends.committed,
             is_intact: !view.is_damaged(),
         }
-    }
-
-    /// Whether this log lacks the committed record that ends at `committed`. That is the case if
-    /// the log ends before that record, or has a record of a later epoch at its offset.
-    fn lacks(&self, committed: LogEnd) -> bool {
-        self.end.offset < committed.offset
-            || (self.end.leader_epoch > committed.leader_epoch
-                && self.epoch_start < committed.offset)
     }
 }
 
@@ -112,7 +96,8 @@ impl Copies {
         let copies = copies.into_iter().flatten();
         let committed = copies.clone().filter_map(|(_, copy)| copy.committed).max();
         let best = copies.max_by_key(|(id, copy)| {
-            let is_complete = committed.is_none_or(|committed| !copy.lacks(committed));
+            let is_complete = committed
+                .is_none_or(|committed| !lacks_committed(copy.end, copy.epoch_start, committed));
             (
                 is_complete,
                 copy.end,

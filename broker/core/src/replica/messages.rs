@@ -11,6 +11,7 @@ use super::rejection::read_only_remedy;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::{OffsetBounds, Reservation};
+use crate::offset_reuse::UncleanElection;
 use crate::step::Ticket;
 use crate::transaction::{Call, CallResult, Decision, Receipt, TransactionError, TransactionRef};
 
@@ -241,17 +242,6 @@ pub struct OffsetRules {
     pub must_reserve: bool,
     /// See [`crate::metadata::Partition::bounds`].
     pub bounds: Option<Arc<OffsetBounds>>,
-}
-
-/// An unclean election, after which the tier may hold different records than the leader's log.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct UncleanElection {
-    /// The leader epoch that the election started.
-    pub loss_epoch: LeaderEpoch,
-    /// The leader epoch of the tier's head.
-    pub tier_epoch: LeaderEpoch,
-    /// The leader epoch of the tier's last record, if the head has it.
-    pub record_epoch: Option<LeaderEpoch>,
 }
 
 /// An ISR that a leader proposes to the metadata.

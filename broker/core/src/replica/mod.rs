@@ -45,7 +45,7 @@ use headwater_log::{Log, LogError, LogView, Now, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 pub use messages::{
     Acks, Append, DuplicateMatch, Input, IsrProposal, OffsetRules, Order, OrderStream, Origin,
-    Outcome, Output, Rejection, TransactionRole, UncleanElection,
+    Outcome, Output, Rejection, TransactionRole,
 };
 
 use self::follower::Follower;
@@ -61,6 +61,7 @@ pub use crate::ids::Peer;
 use crate::ids::Revision;
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
+pub use crate::offset_reuse::UncleanElection;
 use crate::step::StepContext;
 
 /// The state that is published to readers.

@@ -17,7 +17,8 @@ use headwater_log::{LocalRetention, LogError, LogView, SealedSegment};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::local::LocalLog;
-use super::messages::{Output, UncleanElection};
+use super::messages::Output;
+use crate::offset_reuse::{UncleanElection, has_open_transaction_below};
 use crate::step::StepContext;
 
 /// The view of a replica that the tier's planner and uploader use.
@@ -109,33 +110,12 @@ impl LocalLog {
         self.log.end() < self.tier_range.end || self.conflicts_with_tier
     }
 
-    /// Checks, after an unclean election, whether this log conflicts with the tier.
-    ///
-    /// A former leader that this replica never fetched from may have committed and uploaded
-    /// different records at the same offsets. The tier's records are committed, so they take
-    /// precedence over the local ones.
-    ///
-    /// A conflict is detected by the leader epoch of the tier's last record. The commit mark is
-    /// only a fallback: it may lag, and an earlier loss may have discarded records below it. An
-    /// empty tier conflicts with no log.
+    /// Checks, after an unclean election, whether this log conflicts with the tier. The tier's
+    /// records are committed, so they take precedence over the local ones.
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
-        let tier_end = self.tier_range.end;
-        let holds_last_record = |epoch| {
-            let end = self.log.epoch_end(epoch);
-            end.is_some_and(|(found, end)| found == epoch && tier_end <= end)
-        };
-        let continues_with_earlier = |epoch| {
-            let end = self.log.epoch_end(epoch);
-            end.is_some_and(|(found, end)| found < epoch && tier_end < end)
-        };
-        let may_differ = |committed| match election.record_epoch {
-            Some(epoch) if self.log.local_start() < tier_end => !holds_last_record(epoch),
-            Some(epoch) => self.log.local_start() == tier_end && continues_with_earlier(epoch),
-            None => !self.tier_range.is_empty() && committed < tier_end,
-        };
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier =
-            self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
+            committed.is_some_and(|it| election.conflicts(&self.log, &self.tier_range, it));
     }
 
     /// If the log has transactions, marks the local copies of the tiered records from before the
@@ -156,13 +136,10 @@ impl LocalLog {
         }
     }
 
-    /// Marks the local copies of all tiered records for deletion, if a new leader finds an open
-    /// transaction among them. Records are uploaded only after their transaction's marker, so that
-    /// marker must have been lost. This check is needed below feature level 14, where the metadata
-    /// does not record that a partition's only replica has lost records.
+    /// Marks the local copies of all tiered records for deletion, if a new leader finds that it has
+    /// lost the marker of a tiered transaction.
     pub(super) fn supersede_open_transactions(&mut self) {
-        let oldest_open = self.log.transactions().oldest_first().next();
-        if oldest_open.is_some_and(|open| open.first_offset < self.tier_range.end) {
+        if has_open_transaction_below(&self.log, self.tier_range.end) {
             self.superseded_end = self.tier_range.end;
         }
     }

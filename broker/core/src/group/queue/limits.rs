@@ -11,10 +11,6 @@ pub const REASON_BYTES_MAX: usize = 256;
 /// Each write of the partition includes them all. Beyond the limit, dead letters get the default
 /// message.
 pub const PARTITION_REASON_BYTES_MAX: usize = 128 << 10;
-/// A queue stores this many recent leader epochs of each partition, to find where a new leader's
-/// log diverges from the log that the queue has read. If the logs diverged before the oldest stored
-/// epoch, the queue may skip records that only the new leader has.
-pub const RECENT_EPOCHS_MAX: usize = 8;
 /// Records per [`DeadLetterCall`](super::DeadLetterCall). After a failover, up to this many dead
 /// letters may be written twice.
 pub const DEAD_LETTERS_PER_CALL_MAX: u64 = 500;

@@ -5,11 +5,11 @@ use std::ops::Range;
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::epochs::RecentEpochs;
 use super::fetch::{Position, Read};
 use crate::group::consumer;
 use crate::group::key::MemberId;
 use crate::ids::TopicId;
+use crate::offset_reuse::RecentEpochs;
 
 /// A request to a queue. `Heartbeat`, `Subscribe` and `Reset` create the queue if it is missing.
 /// The responses `Consumer`, `Partitions` and `Done` that are named below are variants of

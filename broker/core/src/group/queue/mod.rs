@@ -7,7 +7,6 @@
 mod acknowledge;
 mod acquire;
 mod dead_letters;
-mod epochs;
 mod error;
 mod fetch;
 mod flush;
@@ -21,8 +20,8 @@ mod state;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use crate::offset_reuse::{RecentEpochs, recent_epochs};
 pub use dead_letters::{DeadLetterCall, DeadLetterRange, DeadLetterResult, HEADER_PREFIX};
-pub use epochs::{RecentEpochs, recent_epochs};
 pub use error::QueueError;
 pub use fetch::{FetchStep, Position, Read};
 pub use messages::{

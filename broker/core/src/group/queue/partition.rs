@@ -6,10 +6,10 @@ use std::sync::Arc;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::epochs::{RecentEpochs, divergence};
 use super::fetch::Position;
 use super::messages::{Align, Holder, PartitionStatus};
 use crate::metadata::count_outside;
+use crate::offset_reuse::{RecentEpochs, divergence};
 
 /// Upper bound on the memory of a [`Partition`], excluding the state of its unfinished records.
 const PARTITION_BYTES: usize = 640;

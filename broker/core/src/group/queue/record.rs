@@ -6,13 +6,13 @@ use std::sync::Arc;
 use headwater_log::{Now, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::epochs::RecentEpochs;
 use super::messages::PartitionStatus;
 use super::partition::{Partition, RecordState, Run};
 use crate::coordinator::record::{malformed, topic_id};
 use crate::group::log_ends::read_offset;
 use crate::ids::PartitionIdx;
 use crate::metadata::WireError;
+use crate::offset_reuse::RecentEpochs;
 use crate::pb::group as pb;
 
 /// Upper bound on the memory of a stored partition, excluding its ranges of unfinished records.

@@ -9,6 +9,7 @@ use headwater_record::Offset;
 use super::Leader;
 use crate::ids::Peer;
 use crate::limits::REPLICA_LAG_MS_MAX;
+use crate::offset_reuse::may_undo_deletion;
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{Outcome, Output, Rejection};
 use crate::step::Ticket;
@@ -122,13 +123,11 @@ impl Leader {
         planted::substitute(Bug::DeletionUnrecorded, is_required, false)
     }
 
-    /// Whether a clean election could undo a deletion. Below feature level 14, only the ISR learns
-    /// of a deletion. While the ISR is below its minimum size, a replica that has left the ISR can
-    /// still be elected, and would bring the deleted records back.
+    /// Whether a clean election could undo a deletion, which is possible below feature level 14.
     pub(super) fn may_lose_deletion(&self, local: &LocalLog) -> bool {
         !self.reservations.rules().must_reserve
             && !local.config.starts_at_snapshot
-            && self.in_sync.isr_size() < local.config.min_in_sync
+            && may_undo_deletion(self.in_sync.isr_size(), local.config.min_in_sync)
     }
 
     /// Returns the highest log start that no later leader can undo, provided that the whole ISR has

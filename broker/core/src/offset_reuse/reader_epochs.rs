@@ -6,8 +6,12 @@
 
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::limits::RECENT_EPOCHS_MAX;
 use crate::epoch_history::EpochHistory;
+
+/// A queue stores this many recent leader epochs of each partition, to find where a new leader's
+/// log diverges from the log that the queue has read. If the logs diverged before the oldest stored
+/// epoch, the queue may skip records that only the new leader has.
+const RECENT_EPOCHS_MAX: usize = 8;
 
 /// The most recent leader epochs of a leader's log with their start offsets, oldest first. The
 /// final entry is that leader's own epoch.
@@ -21,7 +25,7 @@ pub fn recent_epochs(history: &EpochHistory) -> RecentEpochs {
 
 /// Compares the epochs of two logs. Returns the first offset, at or after `log_start`, at which
 /// they are known to differ.
-pub(super) fn divergence(
+pub(crate) fn divergence(
     old: &RecentEpochs,
     new: &RecentEpochs,
     log_start: Offset,
