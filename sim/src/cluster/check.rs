@@ -1,5 +1,6 @@
 //! The checker. It records everything that is committed, and panics when a broker contradicts it.
 
+mod applied_losses;
 mod compaction;
 mod copies;
 mod counts;

@@ -52,6 +52,7 @@ impl Simulation {
         if self.check.history(key).is_abandoned {
             return;
         }
+        self.check_loss_is_applied_once(id, key, &state);
         self.observe_compacted_replica(id, local, &state);
         let history = self.check.history(key);
         let (view, end) = (&state.view, state.high_watermark);

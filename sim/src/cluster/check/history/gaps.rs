@@ -1,5 +1,6 @@
 //! Checks that a loss leaves a gap, so that a committed offset names one record forever.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use headwater_core::metadata::Partition;
@@ -20,6 +21,8 @@ pub(in crate::cluster) struct GapHistory {
     pub(in crate::cluster) may_reuse_offsets: bool,
     /// Whether a loss has left no gap.
     pub(in crate::cluster) has_reused_offsets: bool,
+    /// For each machine, the partition's loss epoch at the last time that its replica was in sync.
+    pub(in crate::cluster) applied_losses: BTreeMap<MachineId, LeaderEpoch>,
 }
 
 impl GapHistory {
