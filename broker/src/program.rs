@@ -15,6 +15,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use self::args::Args;
 use crate::config::{ConfigError, Machine, RawConfig, Settings, print};
+use crate::runtime::memory::disable_huge_pages;
 
 /// Exit status after a requested stop.
 const STOPPED: u8 = 0;
@@ -31,6 +32,7 @@ pub fn main() -> ExitCode {
 /// Like [`main`], with the text for `--version`. The caller supplies it, so that a new commit does
 /// not recompile this crate.
 pub fn main_with_version(version: &'static str) -> ExitCode {
+    disable_huge_pages();
     let matches = Args::command().version(version).get_matches();
     let args = Args::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let (raw, settings) = match read_config(&args) {
@@ -38,6 +40,9 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
         Err(error) => return fail(USAGE, &error.into()),
     };
     if args.print_config {
+        if let Some(unreachable) = settings.listen.unreachable_address() {
+            let _ = writeln!(io::stderr(), "headwater-broker: warning: {unreachable}");
+        }
         let written = io::stdout().write_all(print(&raw, &settings).as_bytes());
         return written.map_or_else(|error| fail(FAILED, &error.into()), |()| STOPPED.into());
     }

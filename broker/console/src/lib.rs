@@ -38,9 +38,12 @@ use tokio::task::JoinSet;
 use self::records::{Permits, Schemas};
 use self::session::CookieKey;
 
-const CONNECTIONS_MAX: usize = 128;
 /// Limits the wait for a request's headers, and so the time for which a connection stays idle.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
+/// A request with one of these headers has come through a load balancer. It would keep the
+/// connection for longer than [`HEADER_TIMEOUT`], and could send a request just as the console
+/// closes it. The console has too few connections to wait longer, so the response ends this one.
+const PROXY_HEADERS: [&str; 2] = ["forwarded", "x-forwarded-for"];
 const HEADER_BYTES_MAX: usize = 64 << 10;
 /// Closes the connections of clients that stop reading. A live tail reconnects by itself.
 const CONNECTION_LIFETIME: Duration = Duration::from_secs(3_600);
@@ -78,9 +81,10 @@ pub fn serve(
     console: Arc<Console>,
     listener: TcpListener,
     tls: Option<TlsOffer>,
+    connections_max: usize,
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        let limit = ConnectionLimit::new(CONNECTIONS_MAX, Default::default(), Default::default());
+        let limit = ConnectionLimit::new(connections_max, Default::default(), Default::default());
         let mut incoming = Incoming::new(listener, limit, tls, Admission::Immediate);
         let mut connections = JoinSet::new();
         loop {
@@ -99,9 +103,18 @@ async fn serve_connection(console: Arc<Console>, connection: Connection) {
         status: connection.status.clone(),
     };
     let reader = connection.close_handle.clone();
-    let service = service_fn(move |request| {
+    let service = service_fn(move |request: http::Request<_>| {
+        let headers = request.headers();
+        let is_proxied = PROXY_HEADERS.iter().any(|it| headers.contains_key(*it));
         let response = routes::respond(console.clone(), client.clone(), reader.clone(), request);
-        async { Ok::<_, Infallible>(guard::with_policy(response.await)) }
+        async move {
+            let mut response = guard::with_policy(response.await);
+            if is_proxied {
+                let close = http::HeaderValue::from_static("close");
+                response.headers_mut().insert("connection", close);
+            }
+            Ok::<_, Infallible>(response)
+        }
     });
     let served = http1::Builder::new()
         .timer(TokioTimer::new())

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use bytes_utils::SegmentedBuf;
+use headwater_auth::AuthError;
 use headwater_broker_service::config::Settings;
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::peer::contact::QuorumConnectivity;
@@ -60,6 +61,10 @@ pub(super) enum ConnectionError {
     ResponseTimeout(Duration),
     #[error("the client sent another request during a SASL exchange")]
     Sasl,
+    #[error("{}", AuthError::TooLarge { bytes: *.0 })]
+    LoginTooLarge(usize),
+    #[error("{0}")]
+    MappedAddress(String),
     /// The audit log has the cause.
     #[error("the login failed")]
     Rejected,
@@ -118,18 +123,26 @@ async fn serve_client(
     };
     let principal = sasl.principal().expect("the login has succeeded").clone();
     let close_handle = connection.close_handle.clone();
+    let listen = &settings.listen;
+    // Clients of the mapped and the external listener know only that listener's address.
+    let only_address = match (&listen.kafka_mapped, &listen.external) {
+        (Some(mapped), _) if connection.is_mapped => {
+            let address = mapped.advertised.read().await;
+            Address::parse(&address.map_err(ConnectionError::MappedAddress)?)
+        }
+        (_, Some(external)) if principal.is_external() => Address::parse(&external.advertised),
+        _ => None,
+    };
     let image = broker.image();
     let registration = image.broker(broker.id());
     let registered =
         registration.and_then(|registration| registration.addresses.get(KAFKA_LISTENER));
-    let listen = &settings.listen;
-    let external = listen.external.as_ref().filter(|_| principal.is_external());
-    let external = external.and_then(|it| Address::parse(&it.advertised));
-    let is_proxy = external.is_some()
+    let is_proxy = only_address.is_some()
         || Address::is_proxy(listen, local_address, registered.map(String::as_str));
     drop(image);
     let caller = Caller {
-        advertised_address: external.unwrap_or_else(|| Address::for_client(listen, local_address)),
+        advertised_address: only_address
+            .unwrap_or_else(|| Address::for_client(listen, local_address)),
         is_proxy,
         principal: principal.with_direct(!is_proxy),
         client_address: Some(client),

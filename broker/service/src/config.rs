@@ -5,6 +5,7 @@
 //! and [`Settings`] the typed values that the rest of the broker uses. No other module validates a
 //! setting again.
 
+mod advertised;
 #[cfg(test)]
 mod documentation;
 mod error;
@@ -18,6 +19,7 @@ mod raw;
 mod settings;
 mod value;
 
+pub use advertised::UnreachableAddress;
 pub use error::ConfigError;
 pub use keys::{KEYS, Key};
 pub use origin::Origin;
@@ -26,7 +28,8 @@ pub use print::print;
 pub use raw::{Layers, RawConfig};
 pub use settings::{
     DescribedSetting, DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging,
-    OptionalListen, Security, Settings, Storage, Tier, TopicDefaults, Web,
+    MappedAddress, MappedListen, OptionalListen, Security, Settings, Storage, Tier, TopicDefaults,
+    Web,
 };
 
 #[cfg(test)]

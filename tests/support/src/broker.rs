@@ -162,6 +162,17 @@ impl BrokerProcess {
         self.wait_ready(start);
     }
 
+    /// Starts the process again, and waits until it has refused to start and exited.
+    pub fn restart_expecting_failure(&mut self) {
+        self.process = self.site.spawn(&self.options);
+        let port = self.site.http_port;
+        let ready = self
+            .process
+            .wait_until(TIMEOUT, || http_get(port, "/readyz").is_some());
+        assert!(ready.is_err(), "the broker has started");
+        assert!(!self.wait_for_exit().success());
+    }
+
     /// Restarts the stopped broker with the build under test.
     pub fn upgrade(&mut self) {
         self.options.program = None;
@@ -302,9 +313,18 @@ impl Site {
     }
 }
 
-/// Prefixes of environment variables that hold broker settings or object store credentials.
-const REMOVED_ENV_PREFIXES: [&str; 6] =
-    ["HEADWATER_", "AWS_", "AZURE_", "AZBLOB_", "GOOGLE_", "GCE_"];
+/// Prefixes of environment variables that hold broker settings or object store credentials, or that
+/// tune the allocator or the runtime. The image sets none of them.
+const REMOVED_ENV_PREFIXES: [&str; 8] = [
+    "HEADWATER_",
+    "AWS_",
+    "AZURE_",
+    "AZBLOB_",
+    "GOOGLE_",
+    "GCE_",
+    "MIMALLOC_",
+    "TOKIO_",
+];
 
 fn http_get(port: u16, path: &str) -> Option<String> {
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok()?;

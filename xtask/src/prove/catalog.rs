@@ -39,7 +39,7 @@ const PROOFS: [(&str, &str); 37] = [
     ),
     (
         "single-broker",
-        "Tests one broker process: full disk, groups, growth, idle connections, grpcurl, Python",
+        "Tests one broker process: full disk, groups, growth, idle connections, open files, cgroup v2, grpcurl, Python",
     ),
     (
         "tier",

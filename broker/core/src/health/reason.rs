@@ -100,8 +100,9 @@ findings! {
         "unless that is intended, raise their replication factor with `headwater topic edit`";
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced can no longer be read.",
-        "check the disk and bring all replicas in sync, which repairs it; without an intact \
-         replica, consumers get DATA_LOSS for this range and can resume after it";
+        "check the disk and bring all replicas in sync, which repairs it. Without an intact \
+         replica, the SDKs can skip this range, but Kafka's consumers stop at it. Move their offsets \
+         past it, or delete it and all older records with `headwater topic delete-records`";
     GroupRecordsLost "GROUP_RECORDS_LOST" Warning,
         "A partition of the groups topic was damaged and had no intact replica. Its coordinator \
          continues without those records, so a group may resume at an earlier commit, or without one.",
@@ -128,7 +129,7 @@ findings! {
     DataLossPossible "DATA_LOSS_POSSIBLE" Warning,
         "Acknowledged records may be missing after a power failure, an unclean election, a restore or a \
          recovery. The finding names their offsets, and stays until it is cleared.",
-        "produce the missing records again if you can; durability `fsync` prevents a loss in a power failure. Then run `headwater cluster clear-findings`";
+        "produce the missing records again if you can; if a power failure has lost them, durability `fsync` prevents the next loss. Then run `headwater cluster clear-findings`";
     JournalDamaged "JOURNAL_DAMAGED" Critical,
         "Journal frames are unreadable. Partitions without another replica may lack records. If there are none, it is a warning until the replicas are in sync.",
         "check the disk, and produce the missing records again; DATA_LOSS names the partitions with a gap; a restart clears this finding";
@@ -167,8 +168,8 @@ findings! {
          expiry of group offsets wait for 24 hours.",
         "check each topic's retention and cleanup policy; to end the pause early, run `headwater cluster resume-cleanup`";
     ClockSuspect "CLOCK_SUSPECT" Warning,
-        "The wall clock may be wrong. Time-based retention is paused for an hour.",
-        "check the machine's clock";
+        "A broker's wall clock may be wrong, or the cluster was off for more than a day. Nothing expires by time until you confirm the clocks.",
+        "check the clocks of all brokers, and correct them. Then, to let everything older than its retention expire, run `headwater cluster clear-findings`";
     TlsCertificateExpiring "TLS_CERTIFICATE_EXPIRING" Warning,
         "The broker's certificate expires within 30 days and a quarter of its lifetime. It is critical within 7 days and a tenth, and while the certificate is not valid.",
         "replace tls.cert_file and tls.key_file; no restart is needed";
@@ -236,6 +237,21 @@ findings! {
     TopicMissing "TOPIC_MISSING" Warning,
         "A Kafka client expects a topic to be created on first use, and `topics.auto_create` is off. Clears when the topic exists, or 6 minutes after the last request.",
         "create the topic with `headwater topic create`, or set topics.auto_create to true, which is Kafka's default";
+    OpenFilesShort "OPEN_FILES_SHORT" Warning,
+        "The process's limit of open files has slowed writes or kept clients out. No record is at risk. \
+         A restart clears the finding.",
+        "raise the broker's hard limit of open files to at least 65536, and restart it: LimitNOFILE in its systemd unit, --ulimit nofile for Docker, or the container runtime's limit on a Kubernetes node";
+    ReadersStalled "READERS_STALLED" Warning,
+        "Clients do not read their responses. These hold a quarter of the memory for responses, or \
+         other readers have had to wait for it in the last 5 minutes.",
+        "find out why the named client does not read; if its pauses are normal, lower its fetch size or raise the broker's memory limit";
+    MemoryNearlyFull "MEMORY_NEARLY_FULL" Warning,
+        "Memory that the kernel cannot reclaim has exceeded 80% of the cgroup's limit in the last 5 \
+         minutes. The broker closes connections of the tenant with the most busy ones.",
+        "raise the memory limit; if socket buffers are the largest part, lower limits.connections_max or give that tenant a quota of connections";
+    AddressUnreachable "ADDRESS_UNREACHABLE" Warning,
+        "The broker advertises an address such as 0.0.0.0, which clients on other machines cannot reach.",
+        "set the named setting to a host name or an IP address of this broker, and restart it";
     TenantNearLimit "TENANT_NEAR_LIMIT" Warning,
         "A namespace or a principal uses at least 80% of a quota, or of its share of a broker's groups, \
          transactional ids, producers or connections.",

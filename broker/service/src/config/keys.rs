@@ -152,6 +152,26 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
                requests. auto: one for port-forwarded loopback clients, else all.",
     },
     Key {
+        name: "listen.kafka_mapped",
+        default: "none",
+        form: None,
+        help: "IP:port of a second Kafka listener, for clients behind a mapped port, such as a \
+               container's host. They see this broker as the whole cluster.",
+    },
+    Key {
+        name: "listen.kafka_mapped_advertised",
+        default: "none",
+        form: None,
+        help: "host:port under which clients reach listen.kafka_mapped.",
+    },
+    Key {
+        name: "listen.kafka_mapped_advertised_file",
+        default: "none",
+        form: None,
+        help: "File that holds that host:port instead. It is read for each connection, so it may \
+               be written after the start.",
+    },
+    Key {
         name: "listen.web",
         default: "auto",
         form: None,
@@ -271,7 +291,7 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         name: "storage.open_files_max",
         default: "1024",
         form: Some(Form::Count(16, 1_000_000)),
-        help: "Maximum open segment files.",
+        help: "Segment and index files that stay open for later reads, if the limit of open files allows it.",
     },
     Key {
         name: "storage.background_sync_interval",
@@ -362,6 +382,13 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         form: None,
         help: "Object store for sealed segments: s3://bucket/prefix, gcs://bucket/prefix, \
                azblob://container/prefix, fs:///directory, or fs: (inside the data directory).",
+    },
+    Key {
+        name: "tier.transfer_url",
+        default: "none",
+        form: None,
+        help: "Object store for replication through the bucket, in the form of tier.url and with \
+               its credentials. none: use tier.url.",
     },
     Key {
         name: "tier.credentials_dir",
@@ -493,7 +520,7 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         name: "limits.connections_max",
         default: "2000",
         form: Some(Form::Count(1, 1_000_000)),
-        help: "Maximum client connections.",
+        help: "Maximum client connections. At most half of the limit of open files takes effect.",
     },
     Key {
         name: "limits.streams_per_connection_max",

@@ -10,21 +10,24 @@ use headwater_core::scrub::ScrubConfig;
 use headwater_settings::yaml::Artifact;
 use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format_size};
 
+use super::advertised::reachable_host_and_port;
 use super::error::ConfigError;
 use super::origin::Origin;
 use super::print::describe;
 use super::raw::{Layers, RawConfig};
 use super::settings::{
-    DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, OptionalListen,
-    Security, Settings, Storage, Tier, TopicDefaults, Web,
+    DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, MappedAddress,
+    MappedListen, OptionalListen, Security, Settings, Storage, Tier, TopicDefaults, Web,
 };
 use super::value;
 use crate::runtime::auth::AuditLog;
+use crate::runtime::descriptors::DescriptorSplit;
 use crate::runtime::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
     TIER_FAILING_TOLERATED, TLS_RELOAD_INTERVAL, WEB_PORT,
 };
 use crate::runtime::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit, TierSize};
+use crate::runtime::platform::raise_descriptor_limit;
 use crate::runtime::tls::{InternalTls, TlsSettings};
 
 /// Properties of the host, from which `auto` values are derived.
@@ -35,10 +38,12 @@ pub struct Machine {
     pub host_name: String,
     /// The detected memory limit.
     pub memory: MemoryLimit,
+    /// The process's limit of open files.
+    pub descriptor_limit: usize,
 }
 
 impl Machine {
-    /// Detects the properties of this host.
+    /// Detects the properties of this host, after raising the soft limit of open files to the hard one.
     ///
     /// # Errors
     /// If the machine's memory size cannot be determined.
@@ -51,6 +56,7 @@ impl Machine {
                 .to_string_lossy()
                 .into_owned(),
             memory,
+            descriptor_limit: raise_descriptor_limit(),
         })
     }
 }
@@ -64,7 +70,7 @@ impl Settings {
         let reader = Reader { raw };
         let disk_guard = disk_guard(&reader)?;
         let topics = topics(&reader)?;
-        let limits = limits(&reader)?;
+        let mut limits = limits(&reader)?;
         let tls = tls(&reader)?;
         let limit = match reader.number_or_auto("memory.limit_bytes")? {
             Some(bytes) => MemoryLimit {
@@ -83,6 +89,8 @@ impl Settings {
             tier_max: tier_size(&reader, TierSize::AUTO_MAX)?,
         };
         let memory = MemorySplit::divide(&limit, &needs)?;
+        let descriptors = DescriptorSplit::divide(machine.descriptor_limit, limits.connections_max);
+        limits.connections_max = descriptors.clients;
         let mut settings = Settings {
             data_dir: reader.text("data_dir", data_dir)?,
             node_name: reader
@@ -110,6 +118,7 @@ impl Settings {
                     "one" => Ok(KafkaBrokers::One),
                     _ => Err("must be all, one or auto".to_owned()),
                 })?,
+                kafka_mapped: kafka_mapped(&reader)?,
                 external: external(&reader)?,
                 web: listen_web(&reader)?,
             },
@@ -132,6 +141,7 @@ impl Settings {
             reclaim_leadership: reader.number::<i64>("replication.reclaim_leadership")? == 1,
             move_bytes_per_second: reader.number("replication.move_bytes_per_second")?,
             memory,
+            descriptors,
             limits,
             logging: logging(&reader)?,
             described: Vec::new(),
@@ -177,6 +187,27 @@ fn kafka(reader: &Reader<'_>) -> Result<OptionalListen, ConfigError> {
         "auto" => Ok(OptionalListen::Off),
         _ => value::socket_address(text).map(OptionalListen::At),
     })
+}
+
+fn kafka_mapped(reader: &Reader<'_>) -> Result<Option<MappedListen>, ConfigError> {
+    const LISTENER: &str = "listen.kafka_mapped";
+    const FIXED: &str = "listen.kafka_mapped_advertised";
+    const FILE: &str = "listen.kafka_mapped_advertised_file";
+    let address = reader.unless_none(LISTENER, value::socket_address)?;
+    let fixed = reader.unless_none(FIXED, reachable_host_and_port)?;
+    let file = reader.text(FILE, optional_path)?;
+    let (key, advertised) = match (fixed, file) {
+        (Some(_), Some(_)) => return Err(reader.conflict(FILE, format!("excludes {FIXED}"))),
+        (Some(fixed), None) => (FIXED, MappedAddress::Fixed(fixed)),
+        (None, Some(file)) => (FILE, MappedAddress::File(file)),
+        (None, None) if address.is_none() => return Ok(None),
+        (None, None) => return Err(reader.conflict(LISTENER, format!("needs {FIXED} or {FILE}"))),
+    };
+    let address = address.ok_or_else(|| reader.conflict(key, format!("needs {LISTENER}")))?;
+    Ok(Some(MappedListen {
+        address,
+        advertised,
+    }))
 }
 
 /// Like [`kafka`], for `listen.web`.
@@ -437,6 +468,10 @@ fn tier(reader: &Reader<'_>, size: TierSize) -> Result<Option<Tier>, ConfigError
     reader.text("tier.url", |url| {
         crate::tier::store::validate_url(url).map_err(|error| format!("{error:#}"))
     })?;
+    let transfer_url = reader.text("tier.transfer_url", |text| match text {
+        "none" => Ok(None),
+        url => crate::tier::store::validate_transfer_url(url).map(|()| Some(url.to_owned())),
+    })?;
     let recovery_point_ms: i64 = reader.number("tier.recovery_point")?;
     let recovery_point = u64::try_from(recovery_point_ms)
         .ok()
@@ -444,6 +479,7 @@ fn tier(reader: &Reader<'_>, size: TierSize) -> Result<Option<Tier>, ConfigError
     let snapshot_interval = reader.time("tier.snapshot_interval")?;
     Ok(Some(Tier {
         url,
+        transfer_url,
         credentials_dir: reader.text("tier.credentials_dir", optional_path)?,
         upload_concurrency: size.uploads as usize,
         cache_bytes: size.cache_bytes,
@@ -523,6 +559,16 @@ impl Reader<'_> {
     ) -> Result<Option<T>, ConfigError> {
         self.text(name, |text| {
             (text != "auto").then(|| parse(text)).transpose()
+        })
+    }
+
+    fn unless_none<T>(
+        &self,
+        name: &str,
+        parse: impl Fn(&str) -> Result<T, String>,
+    ) -> Result<Option<T>, ConfigError> {
+        self.text(name, |text| {
+            (text != "none").then(|| parse(text)).transpose()
         })
     }
 

@@ -9,6 +9,7 @@ use headwater_core::scrub::ScrubConfig;
 use headwater_log::GuardLimits;
 
 use crate::runtime::auth::AuditLog;
+use crate::runtime::descriptors::DescriptorSplit;
 use crate::runtime::limits::{DISK_GUARD_DIVISOR, LOW_WATER_BYTES_MAX, MIB, RESERVE_BYTES_MAX};
 use crate::runtime::memory::MemorySplit;
 use crate::runtime::tls::TlsSettings;
@@ -68,6 +69,8 @@ pub struct Settings {
     pub limits: Limits,
     /// The memory limit and its split among components.
     pub memory: MemorySplit,
+    /// The limit of open files and its split among components.
+    pub descriptors: DescriptorSplit,
     pub logging: Logging,
     /// The settings in text form, as clients may see them. The other fields were parsed from these
     /// values.
@@ -101,6 +104,7 @@ pub struct Listen {
     pub kafka_advertised: Option<String>,
     /// The brokers advertised to Kafka clients; `None` decides per connection.
     pub kafka_brokers: Option<KafkaBrokers>,
+    pub kafka_mapped: Option<MappedListen>,
     pub external: Option<ExternalListen>,
     /// The web console.
     pub web: OptionalListen,
@@ -115,9 +119,27 @@ impl Listen {
         };
         kafka
             .into_iter()
+            .chain(self.kafka_mapped.as_ref().map(|it| it.address))
             .chain([self.client])
             .any(|it| !it.ip().is_loopback())
     }
+}
+
+/// A second Kafka listener, for clients that come through a mapped port, such as a container's host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MappedListen {
+    pub address: SocketAddr,
+    pub advertised: MappedAddress,
+}
+
+/// The address that is advertised to the clients of `listen.kafka_mapped`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MappedAddress {
+    /// `host:port`.
+    Fixed(String),
+    /// A file that holds `host:port`. A container runtime may choose the mapped port only after the
+    /// broker has started.
+    File(PathBuf),
 }
 
 /// The listener for clients that reach all brokers under one address.
@@ -265,7 +287,8 @@ impl TopicDefaults {
 /// Limits on client connections and requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Maximum number of client connections. Further ones are closed immediately.
+    /// Maximum number of client connections. Further ones are closed immediately. Lower than the
+    /// setting if the limit of open files does not allow as many.
     pub connections_max: usize,
     /// Maximum concurrent streams (calls) per connection.
     pub streams_per_connection_max: u32,

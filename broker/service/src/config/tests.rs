@@ -12,6 +12,7 @@ use crate::runtime::memory::{LimitSource, MemoryLimit};
 fn machine() -> Machine {
     Machine {
         cores: 2,
+        descriptor_limit: 65_536,
         host_name: "broker-0".to_owned(),
         memory: MemoryLimit {
             bytes: GIB,
@@ -365,11 +366,16 @@ fn conflicting_values_are_rejected() {
 }
 
 #[test]
-fn a_security_setting_names_the_setting_that_it_needs() {
+fn a_setting_names_the_setting_that_it_needs() {
     for (yaml, needed) in [
         ("tls.client_ca_file: a", "tls.cert_file"),
         ("tls.external_cert_file: a", "tls.external_key_file"),
         ("listen.external: 0.0.0.0:1", "listen.external_advertised"),
+        (
+            "listen.kafka_mapped: 0.0.0.0:1",
+            "listen.kafka_mapped_advertised or",
+        ),
+        ("listen.kafka_mapped_advertised: a:1", "listen.kafka_mapped"),
         (
             "listen: {external: '0.0.0.0:1', external_advertised: 'a:1'}",
             "tls.cert_file",
@@ -482,6 +488,9 @@ fn every_key_changes_the_settings() {
         ("listen.kafka", "127.0.0.1:5"),
         ("listen.kafka_advertised", "other:6"),
         ("listen.kafka_brokers", "one"),
+        ("listen.kafka_mapped", "127.0.0.1:11"),
+        ("listen.kafka_mapped_advertised", "other:12"),
+        ("listen.kafka_mapped_advertised_file", "/other"),
         ("listen.web", "127.0.0.1:10"),
         ("web.hosts", "other"),
         ("web.anonymous", "true"),
@@ -525,6 +534,7 @@ fn every_key_changes_the_settings() {
         ("produce.validate_batches", "false"),
         ("topics.local_retention_bytes", "3GiB"),
         ("tier.url", "fs:"),
+        ("tier.transfer_url", "fs:///transfers"),
         ("tier.credentials_dir", "/other"),
         ("tier.upload_concurrency", "7"),
         ("tier.cache_bytes", "7MiB"),
@@ -538,13 +548,18 @@ fn every_key_changes_the_settings() {
         ("listen.external_advertised", "e:443"),
         ("internal.secret_file", "f"),
     ];
+    let listener = ("listen.kafka_mapped", "127.0.0.1:19092");
+    let mapped = [listener, ("listen.kafka_mapped_advertised", "a:1")];
+    let mapped_by_file = [listener, ("listen.kafka_mapped_advertised_file", "a")];
     for key in KEYS.iter() {
         let is_security = ["tls", "security", "external"]
             .iter()
             .any(|it| key.name.contains(it));
-        // Tier settings have no effect without `tier.url`, and security settings need each other.
+        // Tier settings have no effect without `tier.url`, and some settings need each other.
         let base: &[(&str, &str)] = match key.name.strip_prefix("tier.") {
             None if is_security => &secured,
+            None if key.name == "listen.kafka_mapped_advertised_file" => &mapped_by_file,
+            None if key.name.starts_with("listen.kafka_mapped") => &mapped,
             Some("url") | None => &[],
             Some(_) => &[("tier.url", "fs:")],
         };

@@ -2,6 +2,7 @@
 
 mod backlog;
 mod offline_commands;
+mod open_files;
 mod recovery_point;
 mod resolve;
 mod tenants;
@@ -15,7 +16,6 @@ use headwater_core::health::{self, ClusterView};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{EffectiveConfig, KAFKA_LEVEL};
 use headwater_core::names::TopicName;
-use headwater_core::node::ClockAnomaly;
 use headwater_log::PartitionKey;
 use headwater_settings::format_size;
 use headwater_tier::limits::DAMAGED_PASS_RETRY_MS;
@@ -89,18 +89,7 @@ impl Broker {
         if self.storage.is_full() {
             findings.push(self.storage_full_finding(data_dir));
         }
-        if let Some(anomaly) = self.clock.anomaly() {
-            let message = match anomaly {
-                ClockAnomaly::LongDowntime => {
-                    "the broker was off for more than a day; time retention is paused for an hour"
-                }
-                ClockAnomaly::Jump => {
-                    "the wall clock has jumped by more than 10 minutes; time retention is \
-                     paused for an hour"
-                }
-            };
-            findings.push(Finding::new(Reason::ClockSuspect, "wall clock", message));
-        }
+        findings.extend(self.clock_findings());
         match (&self.tier, self.tier_state()) {
             (Some(tier), Some(status)) => findings.extend(self.tier_findings(tier, &status)),
             _ => findings.extend(self.missing_tier_finding()),
@@ -108,9 +97,14 @@ impl Broker {
         if let Some(tls) = &self.tls {
             findings.extend(tls.findings(self.clock.now().wall_ms));
         }
+        findings.extend(self.open_files_finding());
         findings.extend(self.transfer_findings());
         findings.extend(self.security_findings());
         findings.extend(self.tenant_findings());
+        if let Some(message) = self.memory.responses.describe_stall() {
+            let node_name = &self.settings.node_name;
+            findings.push(Finding::new(Reason::ReadersStalled, node_name, message));
+        }
         findings.extend(
             self.cluster_findings()
                 .into_iter()
@@ -155,6 +149,14 @@ impl Broker {
         };
         let handles = self.registry.handles().into_iter();
         handles.filter_map(finding).collect()
+    }
+
+    fn clock_findings(&self) -> impl Iterator<Item = Finding> {
+        let image = self.image();
+        let recorded = health::recorded_clock_finding(&image, format_timestamp);
+        let event = self.clock.unrecorded_event();
+        let own = event.map(|it| health::unrecorded_clock_finding(it, &image, format_timestamp));
+        recorded.into_iter().chain(own)
     }
 
     fn cluster_findings(&self) -> Vec<Finding> {
@@ -206,6 +208,11 @@ impl Broker {
             );
         }
         let remedy = full_disk::remedy(self.tier_location());
+        if self.clock.is_suspect() {
+            return full.with_remedy(format!(
+                "{remedy}. Nothing expires by time; see CLOCK_SUSPECT"
+            ));
+        }
         if self.image().is_cleanup_paused() {
             return full.with_remedy(format!("{remedy}. Retention is paused; see CLEANUP_PAUSED"));
         }

@@ -86,6 +86,8 @@ pub const REDRIVE_READ_BYTES: usize = 256 << 10;
 pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
 /// Connections to the HTTP port. Separate from `limits.connections_max`, so that clients cannot crowd out probes.
 pub const HTTP_CONNECTIONS_MAX: usize = 128;
+/// Connections to the console's port.
+pub const CONSOLE_CONNECTIONS_MAX: usize = 128;
 /// Lifetime of a connection to the HTTP port: three times the default scrape timeout of Prometheus.
 pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which a TLS handshake must complete, in which a gRPC connection must start HTTP/2, and in
@@ -250,6 +252,25 @@ pub const PRESSURE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// A socket read of at least this size makes a connection's buffers grow, so the connection then
 /// counts as having large buffers.
 pub const LARGE_READ_BYTES: usize = 4 << 10;
+/// A write of at least this size can stay in the socket's send buffer, so the connection then counts
+/// as having large buffers.
+pub const LARGE_WRITE_BYTES: usize = 32 << 10;
+/// A client's socket takes no further data while it holds this much that is not yet sent. The rest
+/// of a response stays in the broker, where the response budget counts it. Data in flight does not
+/// count, so this does not limit a distant client's throughput.
+pub const SOCKET_UNSENT_BYTES_MAX: u32 = 64 << 10;
+/// Every client's receive buffer may have this size, including the kernel's overhead. Kafka's
+/// default for `socket.receive.buffer.bytes` results in the same size.
+pub const SOCKET_RECEIVE_BYTES: usize = 200 << 10;
+/// Divide the memory limit by this to get the total by which all receive buffers may exceed
+/// [`SOCKET_RECEIVE_BYTES`].
+pub const SOCKET_RECEIVE_BUDGET_DIVISOR: u64 = 8;
+/// The kernel enlarges a receive buffer only when it is read. Its size is checked after this many
+/// bytes.
+pub const SOCKET_RECEIVE_CHECK_BYTES: usize = 16 << 10;
+/// A finding about memory stays for this long after its cause has ended, so that an operator or an
+/// alert can still see it.
+pub const MEMORY_FINDING_LIFETIME: Duration = Duration::from_secs(300);
 /// When memory is nearly full, the broker closes connections. Each tenant keeps at least this many
 /// connections with large buffers, and the same number of connections with small buffers.
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
@@ -333,9 +354,6 @@ pub const REPLICATION_REQUESTS_WAITING_MAX: usize = 64;
 /// Maximum number of download results that a follower reports in one replication request. For
 /// comparison, a leader offers ten transfer objects per second.
 pub const TRANSFER_DOWNLOADS_PER_MESSAGE: usize = 64;
-/// Interval at which a cluster checks for leftover transfer objects while no topic replicates
-/// through the bucket.
-pub const TRANSFER_IDLE_SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Initial backoff before a closed replication stream is reopened.
 pub const REPLICATION_BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// Maximum backoff before a closed replication stream is reopened.
@@ -374,11 +392,15 @@ pub const JSON_CONVERSIONS_MAX: usize = 2;
 /// A message of up to this size is converted between JSON and protobuf directly, instead of on a
 /// blocking thread.
 pub const JSON_INLINE_BYTES_MAX: usize = 8 << 10;
-/// An idle HTTP/1 connection is closed after this time, because it has no keepalive pings.
-pub const HTTP1_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+/// An idle HTTP/1 connection is closed after this time, because it has no keepalive pings. A load
+/// balancer must give the connection up first, or it may send a request just as the broker closes
+/// it. Google's load balancer waits for 600 s.
+pub const HTTP1_IDLE_TIMEOUT: Duration = Duration::from_secs(620);
+/// Time for the last call of an HTTP/1 connection that the broker closes.
+pub const HTTP1_CLOSE_TIMEOUT: Duration = Duration::from_secs(60);
 /// An HTTP/1 connection of this age ends after its next response. If no response completes, it is
-/// closed a little later. Without this limit, a client that has stopped reading would keep its
-/// connection forever.
+/// closed after the idle timeout. Without this limit, a client that has stopped reading would keep
+/// its connection forever.
 pub const HTTP1_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Buffer of an HTTP/1 connection, which must hold a request's headers with the largest token.
 pub const HTTP1_BUFFER_BYTES: usize = 32 << 10;
@@ -513,6 +535,14 @@ pub const KAFKA_PRODUCE_BYTES_MAX: u64 = 100 * MIB;
 /// The produce request limit of a broker with too little memory for the maximum: two of the largest
 /// batches.
 pub const KAFKA_PRODUCE_BYTES_MIN: u64 = 2 * MESSAGE_BYTES_MAX;
+
+/// Partitions in one response to `DescribeTopicPartitions`. This is the default of Kafka's
+/// `max.request.partition.size.limit`.
+pub const KAFKA_PAGE_PARTITIONS_MAX: i32 = 2_000;
+
+/// A Kafka login that is too large is read and discarded up to this size, so that its client can be
+/// sent the cause. This is the default of Kafka's `sasl.server.max.receive.size`.
+pub const KAFKA_DISCARDED_LOGIN_BYTES_MAX: usize = 512 << 10;
 
 /// Bytes of a Kafka request that are read before memory is reserved. They count as part of each
 /// connection's cost.

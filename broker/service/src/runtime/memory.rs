@@ -5,6 +5,7 @@
 //! continues however busy clients are.
 
 mod allocator;
+mod charged;
 mod detect;
 mod followers;
 mod held;
@@ -18,7 +19,9 @@ mod split;
 #[cfg(test)]
 mod tests;
 mod transfers;
+mod unread;
 
+pub use allocator::disable_huge_pages;
 pub use followers::FollowerMemory;
 use headwater_core::groups_topic::GroupMemory;
 pub use held::HeldMemory;

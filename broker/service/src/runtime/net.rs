@@ -8,6 +8,7 @@ mod frames;
 mod listeners;
 mod open;
 mod readers;
+mod socket;
 mod transport;
 
 pub use accept::{ConnectionLimit, Incoming};
@@ -17,6 +18,7 @@ pub use connection::Connection;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
 pub use open::OpenConnections;
 pub use readers::BusyReader;
+pub use socket::SocketBudget;
 pub use transport::RejectionHandler;
 pub use transport::TlsOffer;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use futures::StreamExt as _;
+use futures::{StreamExt as _, TryStreamExt as _};
 use headwater_broker_console as console;
 use headwater_broker_grpc as grpc;
 use headwater_broker_grpc::internal::ServingHandles;
@@ -21,7 +21,7 @@ use super::{defaults, replicas, security};
 use crate::background::compaction::{self, CompactionParts};
 use crate::background::maintenance::Maintenance;
 use crate::background::scrub::{self, ScrubParts};
-use crate::background::{cleanup, retirement, unfence};
+use crate::background::{self, cleanup, retirement, unfence};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::metadata::leader_proposals;
@@ -31,11 +31,12 @@ use crate::peer::replication::{Leaders, TransferParts, Transfers};
 use crate::program::restore::report_holds;
 use crate::protocol::external;
 use crate::runtime::auth::Audit;
+use crate::runtime::findings::{Finding, FindingReason};
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::limits::ADMISSION_TIMEOUT;
 use crate::runtime::memory::{Memory, relieve_pressure};
-use crate::runtime::net::{Admission, ConnectionLimit, Incoming, LoginGate};
+use crate::runtime::net::{Admission, ConnectionLimit, Incoming, LoginGate, SocketBudget};
 use crate::runtime::task::spawn;
 use crate::runtime::tls::Listener;
 use crate::tier::{self, BrokerTier, HostParts};
@@ -67,6 +68,8 @@ impl LogsOpen {
         self.start_peer_tasks(&memory, transfers.clone())?;
         let metadata = self.data.metadata.clone();
         let clock = self.data.clock.clone();
+        let watch_clock = background::clock::run(metadata.clone(), clock.clone());
+        self.base.process.spawn_until_stop(watch_clock);
         self.base
             .process
             .spawn_until_stop(cleanup::end_pause_when_due(metadata, clock));
@@ -375,8 +378,9 @@ impl LogsOpen {
                 base.secret.clone(),
             )?;
             let tls = base.tls.as_ref().map(|it| it.offer(Listener::Http));
+            let connections_max = base.settings.descriptors.console;
             base.process
-                .spawn_until_stop(console::serve(console, listener, tls));
+                .spawn_until_stop(console::serve(console, listener, tls, connections_max));
         }
         Ok(())
     }
@@ -394,7 +398,8 @@ impl LogsOpen {
             settings.limits.connections_max,
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
-        );
+        )
+        .with_spare_slots(settings.descriptors.spare_clients);
         let open = broker.connections().clone();
         let metadata = data.metadata.clone();
         let is_required = move || metadata.image().security().is_login_required();
@@ -407,24 +412,41 @@ impl LogsOpen {
         process.spawn_until_stop(maintenance);
         process.spawn_until_stop(broker.clone().enforce_storage_quotas());
         process.spawn_until_stop(broker.clone().run_mirrors());
-        process.spawn_until_stop(relieve_pressure(settings.memory.limit.bytes, open.clone()));
+        process.spawn_until_stop(relieve_pressure(
+            settings.memory.limit.bytes,
+            open.clone(),
+            data.findings.clone(),
+            settings.node_name.clone(),
+        ));
+        if let Some(unreachable) = settings.listen.unreachable_address() {
+            let reason = FindingReason::AddressUnreachable;
+            data.findings.add(Finding::new(
+                reason,
+                &settings.node_name,
+                unreachable.to_string(),
+            ));
+        }
         let metadata = data.metadata.clone();
         let gate = LoginGate {
             has_tenants: Arc::new(move || metadata.image().security().has_accounts()),
             is_required: Arc::new(is_required),
             open: open.clone(),
         };
+        let socket_budget = SocketBudget::new(settings.memory.limit.bytes);
         let accept = |socket, listener, admission| {
             let tls = base.tls.as_ref().map(|it| it.offer(listener));
             Incoming::new(socket, connection_limit.clone(), tls, admission)
                 .with_login_gate(gate.clone())
+                .with_socket_budget(socket_budget.clone())
         };
         let with_login = Admission::Authentication(ADMISSION_TIMEOUT, open.clone());
         let external = base
             .external_listener
             .map(|it| accept(it, Listener::External, with_login));
         let (external_kafka, external_grpc) = external::split(external, process.stopping());
-        if base.kafka_listener.is_some() && settings.listen.kafka_advertised.is_none() {
+        let is_mapping_configured =
+            settings.listen.kafka_advertised.is_some() || settings.listen.kafka_mapped.is_some();
+        if base.kafka_listener.is_some() && !is_mapping_configured {
             tracing::info!(
                 "advertising this broker's own port to Kafka clients; behind a mapped port or a \
                  load balancer, set listen.kafka_advertised"
@@ -433,7 +455,17 @@ impl LogsOpen {
         let kafka = base
             .kafka_listener
             .map(|it| accept(it, Listener::Kafka, Admission::Immediate));
-        let kafka = futures::stream::select(futures::stream::iter(kafka).flatten(), external_kafka);
+        let mapped = base
+            .kafka_mapped_listener
+            .map(|it| accept(it, Listener::Kafka, Admission::Immediate));
+        let mapped = futures::stream::iter(mapped)
+            .flatten()
+            .map_ok(|mut connection| {
+                connection.is_mapped = true;
+                connection
+            });
+        let kafka = futures::stream::select(futures::stream::iter(kafka).flatten(), mapped);
+        let kafka = futures::stream::select(kafka, external_kafka);
         process.servers.push(spawn(kafka::serve(
             broker.clone(),
             settings.clone(),

@@ -50,6 +50,7 @@ pub(super) struct StartupContext {
     pub(super) client_listener: TcpListener,
     /// The Kafka listener, if enabled.
     pub(super) kafka_listener: Option<TcpListener>,
+    pub(super) kafka_mapped_listener: Option<TcpListener>,
     pub(super) external_listener: Option<TcpListener>,
     pub(super) web_listener: Option<TcpListener>,
     pub(super) secret: Option<Arc<Secret>>,
@@ -80,9 +81,14 @@ pub(super) struct ListenersBound {
 
 impl ListenersBound {
     pub(super) fn bind(settings: Settings) -> anyhow::Result<ListenersBound> {
+        settings.descriptors.log();
         let (listener, client) = listen("client", settings.listen.client)?;
         let (http_listener, http) = listen("HTTP", settings.listen.http)?;
         let kafka = listen_optionally("Kafka", "listen.kafka", settings.listen.kafka)?;
+        let kafka_mapped = settings.listen.kafka_mapped.as_ref();
+        let kafka_mapped = kafka_mapped
+            .map(|it| listen("mapped Kafka", it.address))
+            .transpose()?;
         let web = listen_optionally("web", "listen.web", settings.listen.web)?;
         let external = settings.listen.external.as_ref();
         let external = external
@@ -134,6 +140,7 @@ impl ListenersBound {
             http_listener,
             tls.as_ref().map(|it| it.offer(Listener::Http)),
             state,
+            settings.descriptors.http,
             HTTP_CONNECTION_TIMEOUT,
             process.stopping(),
         );
@@ -152,6 +159,7 @@ impl ListenersBound {
             settings: Arc::new(settings),
             client_listener: listener,
             kafka_listener: kafka.map(|(listener, _)| listener),
+            kafka_mapped_listener: kafka_mapped.map(|(listener, _)| listener),
             external_listener: external.map(|(listener, _)| listener),
             web_listener: web.map(|(listener, _)| listener),
             secret: internal.as_ref().map(|(_, secret)| secret.clone()),
@@ -189,6 +197,13 @@ impl ListenersBound {
                 identified => break identified?,
             }
         };
+        // A broker that has run with such an address may have working clients on its own machine.
+        // It starts, and raises a finding.
+        if let Some(unreachable) = base.settings.listen.unreachable_address()
+            && directory.identity.cluster().is_none()
+        {
+            bail!("{unreachable}");
+        }
         base.process.status.send_replace(BrokerStatus {
             phase: Phase::Opening,
             cluster: directory.identity.cluster(),

@@ -53,9 +53,6 @@ impl Process {
         );
         let settings = values.iter().map(|(key, value)| format!("{key}={value}"));
         options.settings.extend(settings);
-        // With huge pages, the resident memory would grow in steps of 2 MiB.
-        let no_huge_pages = ("MIMALLOC_ALLOW_THP".to_owned(), "0".to_owned());
-        options.environment.push(no_huge_pages);
         let broker = BrokerProcess::start(PROGRAM, options);
         Process {
             grpc: broker.endpoint().parse().unwrap(),

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use headwater_broker::config::Settings;
 use headwater_broker::runtime::limits::WEB_PORT;
+use headwater_broker::runtime::memory::disable_huge_pages;
 use headwater_broker::{RunningBroker, start};
 
 use super::{STOP_TIMEOUT, mirror};
@@ -102,6 +103,7 @@ impl LocalBroker {
                 .why(error.to_string())
                 .fix("headwater quickstart --dir DIR --listen 127.0.0.1:7650")
         })?;
+        disable_huge_pages();
         match start(settings).await {
             Ok(running) => Ok(LocalBroker { running }),
             Err(error) => {

@@ -34,6 +34,14 @@ fn standalone() -> Vec<Unit> {
         with_programs("single-broker/flights", 3)
             .needs(&[Flights])
             .tests(suite.take("flights::")),
+        with_programs("single-broker/open-files", 5)
+            .tools("prlimit")
+            .tests(suite.take("open_files::").threads(1)),
+        with_programs("single-broker/cgroup-v2", 5)
+            .needs(&[Root])
+            .tools("qemu")
+            .tests(suite.take("memory::long::")),
+        with_programs("single-broker/idle-http", 11).tests(suite.take("load_balancer::long::")),
         with_programs("single-broker/rest", 4)
             .needs(&[Root])
             .tools("grpcurl grpcio kcat")
@@ -106,7 +114,9 @@ fn cluster() -> Vec<Unit> {
         others("cluster/losses", 8).tests(suite.take(
             "disaster:: groups_topic:: lost_disk:: lost_markers:: no_loss:: recovery:: stale_isr:: unclean::",
         )),
-        others("cluster/remedies", 7).tests(suite.take("findings:: remedies::")),
+        others("cluster/remedies", 7)
+            .tools("kcat libfaketime")
+            .tests(suite.take("findings:: remedies::")),
         others("cluster/rest", 8).needs(&[Root]).tests(suite.rest()),
     ]);
     units

@@ -14,6 +14,9 @@ listen:
   kafka: auto  # default
   kafka_advertised: auto  # default
   kafka_brokers: auto  # default
+  kafka_mapped: none  # default
+  kafka_mapped_advertised: none  # default
+  kafka_mapped_advertised_file: none  # default
   web: auto  # default
   external: none  # default
   external_advertised: none  # default

@@ -1,5 +1,8 @@
-//! Controls when mimalloc returns freed pages to the kernel.
-#![expect(unsafe_code, reason = "mimalloc's options have no safe binding")]
+//! Controls the size of the allocator's pages, and when it returns freed pages to the kernel.
+#![expect(
+    unsafe_code,
+    reason = "mimalloc's options and `prctl` have no safe binding in our dependencies"
+)]
 
 use std::ffi::c_long;
 
@@ -7,6 +10,20 @@ use libmimalloc_sys::{mi_collect, mi_option_get, mi_option_set, mi_option_t};
 
 /// `mi_option_purge_delay`, which the bindings omit.
 const PURGE_DELAY: mi_option_t = 15;
+
+/// Turns transparent huge pages off for this process. Some kernels, such as Debian's, otherwise
+/// back the heap with pages of 2 MiB, and charge a whole page for its first used byte.
+///
+/// If a sandbox forbids the call, the process keeps the kernel's default.
+pub fn disable_huge_pages() {
+    #[cfg(target_os = "linux")]
+    {
+        let disable: libc::c_ulong = 1;
+        let unused: libc::c_ulong = 0;
+        // SAFETY: this operation takes only integers.
+        unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, disable, unused, unused, unused) };
+    }
+}
 
 /// While this value exists, freed pages return to the kernel at once. By default, mimalloc keeps
 /// them for a second to reuse them. That saves page faults, but leaves sparsely used pages fully

@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
-use crate::runtime::limits::{UNREAD_CHECK_INTERVAL, UNREAD_RESPONSE_TIMEOUT};
+use super::unread::UnreadResponses;
+use crate::runtime::limits::UNREAD_CHECK_INTERVAL;
 use crate::runtime::net::CloseHandle;
 
 /// A namespace, or a principal that belongs to no namespace. `None` stands for the cluster itself,
@@ -35,9 +36,7 @@ struct State {
     overdraft: usize,
     accounts: BTreeMap<Tenant, Account>,
     waiter_count: usize,
-    /// The reservations of responses that a client has yet to read, oldest first.
-    unread: BTreeMap<u64, (Instant, Tenant, CloseHandle)>,
-    next_id: u64,
+    unread: UnreadResponses,
 }
 
 #[derive(Default)]
@@ -73,6 +72,12 @@ impl Pool {
 
     pub fn used(&self) -> usize {
         self.0.state.lock().used
+    }
+
+    /// Describes the clients that hold this pool's memory because they do not read.
+    pub(super) fn describe_stall(&self) -> Option<String> {
+        let unread = &self.0.state.lock().unread;
+        unread.describe_stall(Instant::now(), self.0.size)
     }
 
     /// Returns the amount that a tenant may use if it is alone.
@@ -181,7 +186,7 @@ impl Pool {
                 if self.fits(&state, tenant, amount) {
                     return self.reserve(&mut state, tenant, amount);
                 }
-                disconnect_stalled(&state, tenant);
+                disconnect_stalled(&mut state, tenant);
             }
             drop(timeout(UNREAD_CHECK_INTERVAL, released).await);
         }
@@ -191,7 +196,7 @@ impl Pool {
         let mut state = self.0.state.lock();
         self.change_used(&mut state, tenant, |used| used - amount);
         if let Some(id) = unread_id {
-            state.unread.remove(&id);
+            state.unread.remove(id);
         }
         if state.waiter_count > 0 {
             drop(state);
@@ -202,20 +207,11 @@ impl Pool {
 
 /// Closes the connection whose response has been unread longest, if that response has exceeded the
 /// timeout. It spares tenants that use less memory than the tenant `waiting`.
-fn disconnect_stalled(state: &State, waiting: &Tenant) {
-    let unread = state.unread.values();
-    let mut overdue = unread.take_while(|(since, ..)| since.elapsed() >= UNREAD_RESPONSE_TIMEOUT);
-    let stalled = overdue.find(|(_, tenant, reader)| {
-        !reader.is_closed() && state.used_by(tenant) >= state.used_by(waiting)
-    });
-    if let Some((_, tenant, reader)) = stalled {
-        tracing::warn!(
-            tenant = tenant.as_ref().map(PrincipalName::as_str),
-            seconds = UNREAD_RESPONSE_TIMEOUT.as_secs(),
-            "disconnecting a client that does not read a response while others wait for memory; \
-             raise memory.limit_bytes to avoid this"
-        );
-        reader.close();
+fn disconnect_stalled(state: &mut State, waiting: &Tenant) {
+    let now = Instant::now();
+    let uses_as_much = |tenant: &Tenant| state.used_by(tenant) >= state.used_by(waiting);
+    if let Some(id) = state.unread.oldest_overdue(now, uses_as_much) {
+        state.unread.disconnect(now, id);
     }
 }
 
@@ -274,15 +270,11 @@ impl Reservation {
     }
 
     /// Marks the reservation as waiting for `reader`. If that lasts longer than
-    /// [`UNREAD_RESPONSE_TIMEOUT`], a request that waits for memory may close the connection.
+    /// `UNREAD_RESPONSE_TIMEOUT`, a request that waits for memory may close the connection.
     pub(super) fn await_reader(&mut self, reader: &CloseHandle) {
         if self.amount > 0 && self.unread_id.is_none() {
-            let mut state = self.pool.0.state.lock();
-            state.next_id += 1;
-            let id = *self.unread_id.insert(state.next_id);
-            state
-                .unread
-                .insert(id, (Instant::now(), self.tenant.clone(), reader.clone()));
+            let unread = &mut self.pool.0.state.lock().unread;
+            self.unread_id = Some(unread.insert(self.tenant.clone(), self.amount, reader.clone()));
         }
     }
 }

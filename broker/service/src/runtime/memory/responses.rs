@@ -65,6 +65,12 @@ impl ResponseBudget {
         self.hot.used() + self.cold.used() + self.small.used()
     }
 
+    /// Describes the clients that hold response memory because they do not read.
+    pub fn describe_stall(&self) -> Option<String> {
+        let pools = [&self.hot, &self.cold, &self.lists, &self.small];
+        pools.into_iter().find_map(Pool::describe_stall)
+    }
+
     /// Reserves up to `bytes` for a response, but at least `batch_bytes_max`. Returns the number of
     /// bytes that may be read, and the reservation. If the budget is exhausted, it reserves
     /// nothing, and still allows a read of up to [`FETCH_STARVED_BYTES`].

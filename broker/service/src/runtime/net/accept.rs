@@ -15,6 +15,7 @@ use tokio_util::sync::PollSemaphore;
 
 use super::admission::{Admission, LoginGate};
 use super::connection::{Connection, ConnectionSlot};
+use super::socket::SocketBudget;
 use super::transport::TlsOffer;
 use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS, TLS_SILENCE_IN_TUNNEL_MAX};
 
@@ -49,6 +50,12 @@ impl ConnectionLimit {
         }
     }
 
+    /// Replaces the default number of spare slots.
+    pub fn with_spare_slots(mut self, count: usize) -> ConnectionLimit {
+        self.spare_permits = Arc::new(Semaphore::new(count));
+        self
+    }
+
     /// Raises the limit.
     pub fn raise_by(&self, connections: usize) {
         self.permits.add_permits(connections);
@@ -64,6 +71,7 @@ pub struct Incoming {
     tls: Option<TlsOffer>,
     admission: Admission,
     login_gate: Option<LoginGate>,
+    socket_budget: Option<SocketBudget>,
     backoff: Option<Pin<Box<Sleep>>>,
     /// A connection that waits for the slot of an evicted one.
     waiting: Option<(TcpStream, PollSemaphore, Pin<Box<Sleep>>)>,
@@ -82,6 +90,7 @@ impl Incoming {
             tls,
             admission,
             login_gate: None,
+            socket_budget: None,
             backoff: None,
             waiting: None,
         }
@@ -89,6 +98,12 @@ impl Incoming {
 
     pub fn with_login_gate(mut self, gate: LoginGate) -> Incoming {
         self.login_gate = Some(gate);
+        self
+    }
+
+    /// Bounds the kernel's buffers for each connection.
+    pub fn with_socket_budget(mut self, budget: SocketBudget) -> Incoming {
+        self.socket_budget = Some(budget);
         self
     }
 
@@ -183,7 +198,8 @@ impl futures::Stream for Incoming {
                     .silence_max
                     .and(is_loopback.then_some(TLS_SILENCE_IN_TUNNEL_MAX));
             }
-            let Ok(connection) = Connection::new(stream, slot, tls, &admission) else {
+            let budget = self.socket_budget.as_ref();
+            let Ok(connection) = Connection::new(stream, slot, tls, &admission, budget) else {
                 continue;
             };
             if let (Admission::Authentication(_, open), _) | (_, Some(LoginGate { open, .. })) =

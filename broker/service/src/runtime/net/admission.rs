@@ -42,7 +42,7 @@ pub struct ConnectionStatus {
     is_admitted: AtomicBool,
     pub(super) has_logged_in: AtomicBool,
     is_paused: AtomicBool,
-    /// Set once a large read or a blocked write has made the connection's buffers grow. The memory
+    /// Set once a large read, or a large or blocked write, has made the connection's buffers grow. The memory
     /// budget covers only the small buffers of an idle connection, so the broker closes connections
     /// with this flag first when memory runs short.
     pub(super) has_large_buffers: AtomicBool,

@@ -2,7 +2,7 @@
 
 use std::future::poll_fn;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,8 +19,11 @@ use tokio::time::{Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
 use super::frames::{FrameGate, HTTP2_PREFACE_BYTES, starts_http2};
+use super::socket::{self, SocketBudget};
 use super::transport::{TlsOffer, Transport};
-use crate::runtime::limits::{ADMISSION_BYTES_MAX, LARGE_READ_BYTES, TLS_SILENCE_MAX};
+use crate::runtime::limits::{
+    ADMISSION_BYTES_MAX, LARGE_READ_BYTES, LARGE_WRITE_BYTES, TLS_SILENCE_MAX,
+};
 
 /// A handle that closes a connection.
 #[derive(Clone, Default)]
@@ -28,11 +31,35 @@ pub struct CloseHandle(Arc<State>);
 
 #[derive(Default)]
 struct State {
+    client: Option<IpAddr>,
     is_closed: AtomicBool,
+    is_aborted: AtomicBool,
     waker: AtomicWaker,
 }
 
 impl CloseHandle {
+    fn of_client(client: IpAddr) -> CloseHandle {
+        CloseHandle(Arc::new(State {
+            client: Some(client),
+            ..State::default()
+        }))
+    }
+
+    /// Returns `None` for a handle that belongs to no connection.
+    pub(crate) fn client(&self) -> Option<IpAddr> {
+        self.0.client
+    }
+
+    /// Closes the connection, and discards the data that the kernel has not sent yet.
+    pub(crate) fn abort(&self) {
+        self.0.is_aborted.store(true, Ordering::Release);
+        self.close();
+    }
+
+    pub(super) fn is_aborted(&self) -> bool {
+        self.0.is_aborted.load(Ordering::Acquire)
+    }
+
     /// Closes the connection, which frees everything held for it.
     pub fn close(&self) {
         self.0.is_closed.store(true, Ordering::Release);
@@ -65,6 +92,8 @@ pub struct Connection {
     pub peer_address: SocketAddr,
     /// The address that the client connected to.
     pub local_address: SocketAddr,
+    /// Whether the client connected to `listen.kafka_mapped`.
+    pub is_mapped: bool,
     pub close_handle: CloseHandle,
     pub status: Arc<ConnectionStatus>,
     /// `None` once the connection is admitted.
@@ -130,6 +159,7 @@ impl Connection {
         slot: ConnectionSlot,
         tls: Option<TlsOffer>,
         admission: &Admission,
+        budget: Option<&SocketBudget>,
     ) -> io::Result<Connection> {
         tcp.set_nodelay(true)?;
         // A listener on `[::]` sees IPv4 addresses mapped into IPv6.
@@ -137,7 +167,9 @@ impl Connection {
             |address: SocketAddr| SocketAddr::new(address.ip().to_canonical(), address.port());
         let (peer_address, local_address) =
             (canonical(tcp.peer_addr()?), canonical(tcp.local_addr()?));
-        let (close_handle, status) = (CloseHandle::default(), Arc::<ConnectionStatus>::default());
+        let close_handle = CloseHandle::of_client(peer_address.ip());
+        let (reader, writer) = socket::split(tcp, budget, close_handle.clone());
+        let status = Arc::<ConnectionStatus>::default();
         *status.slot.lock() = Some(slot);
         let (timeout, preface_bytes) = match admission {
             Admission::Immediate => {
@@ -148,9 +180,10 @@ impl Connection {
             Admission::Authentication(timeout, _) => (Some(*timeout), None),
         };
         Ok(Connection {
-            transport: Transport::new(tcp, tls, status.clone()),
+            transport: Transport::new(reader, writer, tls, status.clone()),
             peer_address,
             local_address,
+            is_mapped: false,
             close_handle,
             status,
             admission_deadline: timeout.map(|it| Box::pin(sleep(it))),
@@ -249,6 +282,14 @@ impl Connection {
             self.status.has_large_buffers.store(true, Ordering::Relaxed);
         }
         result
+    }
+
+    /// Notes a write of `bytes`, and returns that number.
+    fn note_write(&self, bytes: usize) -> usize {
+        if bytes >= LARGE_WRITE_BYTES {
+            self.status.has_large_buffers.store(true, Ordering::Relaxed);
+        }
+        bytes
     }
 
     fn poll_read_unadmitted(
@@ -361,6 +402,7 @@ impl AsyncWrite for Connection {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         self.poll_output(context, |stream, context| stream.poll_write(context, bytes))
+            .map_ok(|bytes| self.note_write(bytes))
     }
 
     fn poll_write_vectored(
@@ -371,6 +413,7 @@ impl AsyncWrite for Connection {
         self.poll_output(context, |stream, context| {
             stream.poll_write_vectored(context, slices)
         })
+        .map_ok(|bytes| self.note_write(bytes))
     }
 
     fn is_write_vectored(&self) -> bool {

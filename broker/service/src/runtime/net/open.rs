@@ -175,7 +175,7 @@ impl OpenConnections {
             .take(count)
             .collect();
         for connection in &selected {
-            connection.close_handle.close();
+            connection.close_handle.abort();
         }
         (!selected.is_empty()).then_some((tenant, selected.len()))
     }

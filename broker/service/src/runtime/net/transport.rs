@@ -11,12 +11,13 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use headwater_tls::{ClientAuthorities, Stream, certificate_rejection};
 use prometheus_client::metrics::counter::Counter;
-use tokio::io::AsyncReadExt as _;
-use tokio::net::TcpStream;
+use tokio::io::{AsyncReadExt as _, Join, join};
+use tokio::net::tcp::OwnedWriteHalf;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::ConnectionStatus;
+use super::socket::SocketReader;
 use crate::runtime::limits::{ADMISSION_BYTES_MAX, ADMISSION_TIMEOUT};
 
 /// The content type of a TLS handshake record. No HTTP request and no Kafka request of an allowed
@@ -43,20 +44,21 @@ pub struct TlsOffer {
 
 pub(super) enum Transport {
     Negotiating(BoxFuture<'static, io::Result<Transport>>),
-    Plain(TcpStream),
+    Plain(Join<SocketReader, OwnedWriteHalf>),
     Encrypted(Box<dyn Stream>),
     Failed,
 }
 
 impl Transport {
     pub(super) fn new(
-        tcp: TcpStream,
+        reader: SocketReader,
+        writer: OwnedWriteHalf,
         offer: Option<TlsOffer>,
         status: Arc<ConnectionStatus>,
     ) -> Transport {
         match offer {
-            Some(offer) => Transport::Negotiating(negotiate(tcp, offer, status).boxed()),
-            None => Transport::Plain(tcp),
+            Some(offer) => Transport::Negotiating(negotiate(reader, writer, offer, status).boxed()),
+            None => Transport::Plain(join(reader, writer)),
         }
     }
 
@@ -81,23 +83,23 @@ impl Transport {
 }
 
 async fn negotiate(
-    tcp: TcpStream,
+    mut reader: SocketReader,
+    writer: OwnedWriteHalf,
     offer: TlsOffer,
     status: Arc<ConnectionStatus>,
 ) -> io::Result<Transport> {
     let mut first = [0];
-    let peek = tcp.peek(&mut first);
+    let peek = reader.half.peek(&mut first);
     match offer.silence_max {
         Some(limit) => timeout(limit, peek).await.unwrap_or(Ok(0))?,
         None => peek.await?,
     };
     if first != [HANDSHAKE_BYTE] && offer.allows_plain_text {
-        return Ok(Transport::Plain(tcp));
+        return Ok(Transport::Plain(join(reader, writer)));
     }
-    let client = tcp.peer_addr()?;
+    let client = writer.peer_addr()?;
     // Without a limit, rustls would buffer up to 64 KiB of a handshake message.
-    let (read, write) = tcp.into_split();
-    let tcp = tokio::io::join(read.take(ADMISSION_BYTES_MAX as u64), write);
+    let tcp = join(reader.take(ADMISSION_BYTES_MAX as u64), writer);
     let (acceptor, authorities) = (offer.acceptor)();
     let handshake = timeout(ADMISSION_TIMEOUT, acceptor.accept(tcp)).await;
     let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));

@@ -34,8 +34,7 @@ impl Cap {
 
     async fn start(&self, settings: &[(&str, &str)]) -> Site {
         headwater_broker::runtime::platform::raise_descriptor_limit();
-        // Unset the allocator's option for huge pages, so that it has its default, as in a pod.
-        let script = r#"unset MIMALLOC_ALLOW_THP; echo $$ > "$0/cgroup.procs" && exec "$@""#;
+        let script = r#"echo $$ > "$0/cgroup.procs" && exec "$@""#;
         let wrapper = ["/bin/sh", "-c", script, self.0.to_str().unwrap()];
         let options = BrokerOptions {
             wrapper: wrapper.map(String::from).into(),
