@@ -127,13 +127,31 @@ impl TransactionalProducer {
         Ok(())
     }
 
-    pub(crate) async fn end(&mut self, commits: bool) -> Result<(), ResponseError> {
-        let end = EndTxnRequest::default()
+    fn end_request(&self, commits: bool) -> (i16, EndTxnRequest) {
+        let request = EndTxnRequest::default()
             .with_transactional_id(self.id.clone())
             .with_producer_id(self.identity.id.into())
             .with_producer_epoch(self.identity.epoch)
             .with_committed(commits);
-        let version = if self.version == Version::V1 { 3 } else { 5 };
+        (if self.version == Version::V1 { 3 } else { 5 }, request)
+    }
+
+    /// Requests a commit, and returns whether the coordinator has told the producer to retry it.
+    pub(crate) async fn is_commit_deferred(&self) -> bool {
+        let (version, end) = self.end_request(true);
+        let busy = ResponseError::ConcurrentTransactions.code();
+        let response = call_any(&self.endpoints, version, &end, |response| {
+            if response.error_code == busy {
+                0
+            } else {
+                response.error_code
+            }
+        });
+        response.await.unwrap().error_code == busy
+    }
+
+    pub(crate) async fn end(&mut self, commits: bool) -> Result<(), ResponseError> {
+        let (version, end) = self.end_request(commits);
         let response = call_any(&self.endpoints, version, &end, |response| {
             response.error_code
         })

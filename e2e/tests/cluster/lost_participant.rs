@@ -14,9 +14,17 @@ use crate::kafka::{TransactionalProducer, Version, start};
 use crate::lost_markers::committed_up_to;
 use crate::no_loss::{partition, produce, wait_for_isr};
 
+const ACCEPT_LOSS: &str = "cluster elect-leader t 0 --broker 3 --accept-loss --yes";
+
 /// Broker 2 is the only broker with the newest records of `t`. This kills it, restarts broker 3,
 /// and elects broker 3 as the leader, so that those records are lost.
 fn elect_stale_replica(brokers: &mut [Broker]) {
+    leave_only_stale_replica(brokers);
+    run(&brokers[0], ACCEPT_LOSS);
+}
+
+/// Leaves `t` without a leader, because its only live replica, on broker 3, is not in sync.
+fn leave_only_stale_replica(brokers: &mut [Broker]) {
     brokers[1].kill();
     brokers[2].restart();
     WAIT.until_blocking("broker 2 is fenced", || {
@@ -25,10 +33,6 @@ fn elect_stale_replica(brokers: &mut [Broker]) {
         })
     });
     wait_until_live(&brokers[0], 2);
-    run(
-        &brokers[0],
-        "cluster elect-leader t 0 --broker 3 --accept-loss --yes",
-    );
 }
 
 async fn transact(producer: &mut SdkProducer, value: &'static str) -> CommitOutcome {
@@ -96,4 +100,26 @@ async fn a_commit_fails_after_a_loss_and_its_producer_continues() {
         observe(run(&brokers[0], "consume intact"), |it| !it.is_empty())
     });
     assert_eq!(intact.trim(), "sdk");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
+async fn a_commit_that_arrives_before_the_election_with_loss_fails_too() {
+    let (mut brokers, _secret) = start(3, &[]);
+    for line in [
+        "topic create t --partitions 1 --replication-factor 2 --min-in-sync-replicas 1",
+        "cluster move t 0 --to 2,3 --yes --wait",
+    ] {
+        run(&brokers[0], line);
+    }
+    let mut producer = TransactionalProducer::start(&brokers, "v2", Version::V2).await;
+    brokers[2].stop();
+    wait_for_isr(&brokers[0], &[2]);
+    producer.send("lost").await.unwrap();
+    leave_only_stale_replica(&mut brokers);
+    assert!(producer.is_commit_deferred().await);
+
+    run(&brokers[0], ACCEPT_LOSS);
+    let result = producer.end(true).await;
+    assert_eq!(result, Err(ResponseError::TransactionAbortable));
 }

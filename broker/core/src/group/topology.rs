@@ -33,6 +33,8 @@ pub struct Topology {
     /// The leader epoch in which each partition last lost committed records. Partitions without a
     /// loss have no entry. The partitions of the groups topic are covered too.
     pub(crate) loss_epochs: SharedMap<Participant, LeaderEpoch>,
+    /// The partitions without a leader, including those of the groups topic.
+    pub(crate) leaderless: SharedMap<Participant, ()>,
 }
 
 impl Topology {
@@ -70,6 +72,8 @@ impl Topology {
                     Participant::Partition(change.id().partition(PartitionIdx(index)))
                 };
                 topology.set_loss_epoch(participant, partition.map(|it| it.loss_epoch));
+                let is_leaderless = partition.is_some_and(|it| it.leader.is_none());
+                topology.set_leaderless(participant, is_leaderless);
             }
             if is_groups_topic {
                 continue;
@@ -99,6 +103,14 @@ impl Topology {
         }
     }
 
+    fn set_leaderless(&mut self, participant: Participant, is_leaderless: bool) {
+        if is_leaderless {
+            self.leaderless.insert(participant, ());
+        } else if self.is_leaderless(participant) {
+            self.leaderless.remove(&participant);
+        }
+    }
+
     pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicInfo)> {
         self.topics.iter()
     }
@@ -124,6 +136,10 @@ impl LossEpochs for Topology {
     fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch> {
         let epoch = self.loss_epochs.get(&participant).copied();
         (!self.is_below_gaps_level).then_some(epoch.unwrap_or_default())
+    }
+
+    fn is_leaderless(&self, participant: Participant) -> bool {
+        self.leaderless.get(&participant).is_some()
     }
 }
 

@@ -6,7 +6,9 @@ use headwater_settings::reason::Reason;
 pub enum TransactionError {
     #[error("the transaction's coordinator is unavailable; retry")]
     Unavailable,
-    #[error("the producer's previous transaction is still ending; retry")]
+    #[error(
+        "the producer's previous transaction is still ending, or a partition of this one has no leader; retry"
+    )]
     StillEnding,
     #[error("there is no such transactional id; ids are forgotten some time after their last use")]
     NotFound,

@@ -560,6 +560,23 @@ fn a_commit_becomes_an_abort_after_a_participants_loss_and_the_producer_continue
 }
 
 #[test]
+fn a_commit_waits_until_the_election_of_a_leaderless_participant_shows_whether_records_are_lost() {
+    for (loss_epoch, outcome) in [(0, Commit), (3, Abort)] {
+        let mut harness = harness();
+        let producer = harness.producer(init(None));
+        harness.serial(producer, orders(0));
+        harness.change_topology(|it| _ = it.leaderless.insert(orders(0), ()));
+        let busy = Err(TransactionError::StillEnding);
+        assert_eq!(harness.call(end(producer, Commit, V2)), busy);
+
+        harness.change_topology(|it| _ = it.leaderless.remove(&orders(0)));
+        harness.set_loss_epoch(orders(0), loss_epoch);
+        harness.submit(end(producer, Commit, V2));
+        assert_eq!(harness.complete_calls()[0].outcome, outcome);
+    }
+}
+
+#[test]
 fn a_commit_ignores_earlier_losses_and_those_of_other_partitions() {
     let mut harness = harness();
     let producer = harness.producer(init(None));

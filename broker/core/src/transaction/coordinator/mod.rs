@@ -37,6 +37,8 @@ pub(crate) trait LossEpochs {
     /// Returns the leader epoch in which the participant last lost committed records, or 0 if it
     /// never has. Returns `None` below feature level 14.
     fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch>;
+
+    fn is_leaderless(&self, participant: Participant) -> bool;
 }
 
 pub(crate) struct Config {

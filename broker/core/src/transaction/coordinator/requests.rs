@@ -2,6 +2,7 @@
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::tenant_limit;
+use headwater_record::LeaderEpoch;
 
 use super::change::{Change, IdState, Participants};
 use super::ids::PARTICIPANT_BYTES;
@@ -278,6 +279,9 @@ impl TransactionCoordinator<'_> {
         state.check_producer(producer)?;
         self.check_storage()?;
         let has_lost_records = is_commit && self.has_participant_lost_records(state);
+        if is_commit && !has_lost_records && self.awaits_election(state) {
+            return Err(TransactionError::StillEnding.into());
+        }
         let mut state = IdState {
             has_lost_records,
             ..state.clone()
@@ -332,6 +336,15 @@ impl TransactionCoordinator<'_> {
             when_added.is_some() && self.losses.loss_epoch(*participant) > *when_added
         });
         planted::substitute(Bug::CommitIgnoresLoss, has_lost, false)
+    }
+
+    /// Whether a participant of the open transaction has no leader. Only its next election shows
+    /// whether it has lost records, and a decision to commit cannot be taken back by then.
+    fn awaits_election(&self, state: &IdState) -> bool {
+        let is_unknown = |(participant, when_added): (&Participant, &Option<LeaderEpoch>)| {
+            when_added.is_some() && self.losses.is_leaderless(*participant)
+        };
+        matches!(state.phase, Phase::Open(_)) && state.participants.iter().any(is_unknown)
     }
 
     /// Responds to the end of a transaction whose decision is written.
