@@ -126,6 +126,37 @@ fn readers_get_all_new_records_after_a_power_cut_of_three_brokers() {
     readers_get_all_new_records_after_a_power_cut(3);
 }
 
+/// If the broker called the position out of range, a Kafka consumer would by default jump to the end.
+#[test]
+#[ignore = "needs kcat"]
+fn a_reader_in_a_deleted_gap_gets_all_new_records() {
+    require(&[Tool::Kcat]);
+    let (mut brokers, _secret) = kafka::start(1, &[NO_BACKGROUND_SYNC]);
+    let create = "topic create t --partitions 1 --durability replicated";
+    run(&brokers[0], create);
+    produce(&brokers[0], "one", 100, "");
+    produce(&brokers[0], "two", 100, "");
+    let partitions = [(topic_id(&brokers[0]), 0)];
+    cut_power(&mut brokers, &partitions, 100);
+    let broker = &brokers[0];
+    produce(broker, "new", 150, "");
+    let gap_end = &read(broker, "consume t --from 200 -o template={offset}")[0];
+    let delete = format!("topic delete-records t --before {gap_end} --yes");
+    run(broker, &delete);
+
+    let count_from = |offset| {
+        let output = Command::new("kcat")
+            .args(["-C", "-e", "-t", "t", "-p", "0", "-o", offset])
+            .args(["-b", broker.setting("listen.kafka")])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap().lines().count()
+    };
+    assert_eq!([count_from("100"), count_from("200")], [150, 150]);
+    assert_eq!(count_from("99"), 0, "record 99 was deleted unread");
+}
+
 /// Whether the broker has stored `offset` as the topic's high watermark. The broker stores it in a
 /// sync mark, an entry of a file in `marks/`. `docs/internals/format/marks.md` has the layout.
 fn has_stored_high_watermark(broker: &Broker, topic: Uuid, offset: u64) -> bool {

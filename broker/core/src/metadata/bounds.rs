@@ -59,6 +59,14 @@ impl OffsetBounds {
         self.gaps.last().map(|gap| gap.end).unwrap_or_default()
     }
 
+    /// Returns the lowest position from which a reader misses no record by continuing at
+    /// `log_start`. That is below `log_start` if a deletion has ended in a gap or at its end.
+    pub fn lowest_position(&self, log_start: Offset) -> Offset {
+        let reaches_start = |gap: &&Gap| (gap.start..=gap.end).contains(&log_start);
+        let gap = self.gaps.iter().find(reaches_start);
+        gap.map_or(log_start, |gap| gap.start)
+    }
+
     /// Returns the number of `offsets` that lie in no gap.
     pub fn count_outside_gaps(&self, offsets: Range<Offset>) -> u64 {
         count_outside(offsets, self.gaps.iter().map(|gap| gap.start..gap.end))

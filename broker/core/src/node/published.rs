@@ -12,6 +12,9 @@ use crate::role::Role;
 pub struct PublishedState {
     /// The log as of the last step that changed it.
     pub view: LogView,
+    /// A reader between this offset and the log start has missed no record, because those offsets
+    /// lie in a gap. It continues at the log start. Only a leader knows the gaps.
+    pub lowest_position: Offset,
     /// Readers may see the records below this offset.
     pub high_watermark: Offset,
     /// See [`Replica::commit_mark`].
@@ -71,8 +74,15 @@ impl PublishedState {
 
     pub fn of(replica: &Replica, role: &Role) -> PublishedState {
         let log = replica.log();
+        let view = replica.view();
+        let bounds = match role {
+            Role::Lead { offsets, .. } => offsets.bounds.as_deref(),
+            Role::Follow { .. } => None,
+        };
+        let log_start = view.log_start();
         PublishedState {
-            view: replica.view(),
+            view,
+            lowest_position: bounds.map_or(log_start, |it| it.lowest_position(log_start)),
             high_watermark: replica.high_watermark(),
             commit_mark: replica.commit_mark(),
             last_stable_offset: replica.last_stable_offset(),

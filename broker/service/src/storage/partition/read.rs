@@ -224,6 +224,7 @@ impl PartitionRef {
         }
     }
 
+    /// Returns the offset at which a read from `requested` starts.
     fn in_range(&self, requested: i64, published: &PublishedState) -> Result<Offset, BrokerError> {
         let bounds = Bounds::of(published, self.isolation);
         let end = if self.is_follower_read() {
@@ -232,7 +233,8 @@ impl PartitionRef {
             bounds.high_watermark
         };
         Offset::from_i64(requested)
-            .filter(|offset| (bounds.log_start..=end).contains(offset))
+            .filter(|offset| (published.lowest_position..=end).contains(offset))
+            .map(|offset| offset.max(bounds.log_start))
             .ok_or_else(|| BrokerError::OffsetOutOfRange {
                 topic: self.topic.to_string(),
                 partition: self.partition,
@@ -247,7 +249,7 @@ impl PartitionRef {
     pub fn read(&self, from: Offset, bytes_max: usize) -> Result<(ReadSlice, Bounds), BrokerError> {
         let published = self.published()?;
         let bounds = Bounds::of(&published, self.isolation);
-        self.in_range(from.to_i64(), &published)?;
+        let from = self.in_range(from.to_i64(), &published)?;
         if self.is_at_end(from, bounds) {
             let empty = ReadSlice {
                 bytes: bytes::Bytes::new(),
