@@ -345,6 +345,7 @@ impl Restore {
             on_progress,
         };
         let mut plan = RestorePlan::plan(&self.old_tier, options, self.options.offsets).await?;
+        plan.read_other_restores(&self.old_tier).await?;
         plan.set_margin(self.options.offset_margin);
         Ok(plan)
     }

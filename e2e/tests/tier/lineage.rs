@@ -2,6 +2,7 @@
 
 use std::process::Output;
 
+use headwater_client::ProducerRecord;
 use headwater_e2e::{Broker, BrokerOptions, headwater_with_home};
 use headwater_wait::Wait;
 use tempfile::TempDir;
@@ -104,4 +105,23 @@ async fn a_restore_takes_the_successor_ignores_a_drill_and_lists_a_fork() {
     ] {
         assert!(error.contains(part), "{part}: {error}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_restore_from_one_cluster_continues_beyond_the_offsets_of_the_first() {
+    let _guard = lock_shared().await;
+    let site = Site(tempfile::tempdir().unwrap());
+    let mut original = site.start("t").await;
+    let id = cluster_id(&original).await;
+    original.kill();
+    let mut offsets = Vec::new();
+    for name in ["abandoned", "kept"] {
+        let mut broker = site.restore(name, &["--cluster", &id]).await;
+        let producer = broker.client().await.producer(Default::default()).unwrap();
+        let record = ProducerRecord::new("t", name).partition(0);
+        let delivery = producer.send(record).await.unwrap();
+        offsets.push(delivery.await.unwrap().offset);
+        broker.kill();
+    }
+    assert!(offsets[0] < offsets[1], "{offsets:?}");
 }

@@ -18,6 +18,7 @@ use super::margin::OffsetMargin;
 use super::offsets::{OffsetChoice, OffsetPlan, OffsetPlanner, SurvivingCopies};
 use super::scan::{BucketScan, PARTITION_CONCURRENCY, ScanOptions};
 use super::source::SourceMetadata;
+use crate::lineage::Candidate;
 use crate::{Head, Tier};
 
 /// Size of the file cache while the partition logs are created, which opens files one at a time.
@@ -30,6 +31,8 @@ pub struct RestorePlan {
     pub scan: BucketScan,
     pub offsets: OffsetPlan,
     margin: OffsetMargin,
+    /// See [`RestorePlan::read_other_restores`].
+    other_restores: Vec<Image>,
     /// Each partition's first manifest under the new cluster's prefix.
     heads: Vec<(PartitionKey, Head)>,
 }
@@ -55,10 +58,35 @@ impl RestorePlan {
             scan,
             offsets,
             margin: OffsetMargin::default(),
+            other_restores: Vec::new(),
             heads: Vec::new(),
         };
         plan.set_margin(plan.margin);
         Ok(plan)
+    }
+
+    /// Makes each partition continue beyond the offsets of the other restored clusters in the
+    /// bucket. Two restores from one cluster would otherwise continue at the same offset, and a
+    /// reader that has followed the first would skip records of the second.
+    ///
+    /// A drill is ignored, because no reader follows it. So is a cluster with unreadable metadata,
+    /// which must not prevent the restore of an intact one.
+    pub async fn read_other_restores(&mut self, old: &Tier) -> Result<(), RecoveryError> {
+        let candidates = Candidate::read_all(old).await;
+        let candidates = candidates.map_err(during("listing the clusters in the bucket"))?;
+        let is_other_restore = |it: &&Candidate| {
+            it.cluster != old.cluster() && it.parent().is_some() && !it.is_drill()
+        };
+        for Candidate { cluster, .. } in candidates.iter().filter(is_other_restore) {
+            match SourceMetadata::find(old.store(), *cluster).await {
+                Ok(source) => self.other_restores.extend(source.map(|it| it.image)),
+                Err(error) => {
+                    tracing::warn!(%cluster, %error, "cannot read another restored cluster; its offsets may be used again");
+                }
+            }
+        }
+        self.set_margin(self.margin);
+        Ok(())
     }
 
     /// Sets the margin: the number of extra offsets that each partition skips, so that new records
@@ -81,6 +109,9 @@ impl RestorePlan {
     fn image(&self, cluster: Cluster) -> Image {
         let snapshot = self.scan.source.image.clone();
         let mut image = Image::restored(snapshot, cluster, self.scan.next_producer_id());
+        for other in &self.other_restores {
+            image.catch_up_limits(other);
+        }
         image.skip_offsets(self.margin.get());
         image
     }

@@ -197,6 +197,20 @@ impl Image {
         }
         self.rebuild_derived();
     }
+
+    /// Raises each partition's offset limit to its limit in `other`, the image of another cluster
+    /// that has the same topics. Use it only before a metadata backend owns the image.
+    pub fn catch_up_limits(&mut self, other: &Image) {
+        if self.feature_level < GAPS_LEVEL {
+            return;
+        }
+        for (key, used) in other.all_partitions() {
+            if let Some(partition) = self.partition_mut(key) {
+                partition.catch_up_limit(used);
+            }
+        }
+        self.rebuild_derived();
+    }
 }
 
 impl Partition {
