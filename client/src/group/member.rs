@@ -538,6 +538,10 @@ impl Member {
     fn on_assignment(&mut self, assignment: v1::ConsumeAssignment) {
         let is_first_on_stream = !std::mem::replace(&mut self.has_assignment, true);
         self.assigned_epoch = assignment.epoch;
+        // A group's epochs start lower if its coordinator has lost records, or it was created again.
+        if assignment.epoch < self.acked_epoch {
+            self.acked_epoch = 0;
+        }
         if is_first_on_stream {
             self.seeks.clear();
         }

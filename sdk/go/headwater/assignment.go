@@ -220,6 +220,9 @@ func (g *Group) assign(assignment *v1.ConsumeAssignment, requested map[partition
 	g.epoch = assignment.Epoch
 	if len(g.revoked) == 0 {
 		g.appliedEpoch = g.epoch
+	} else if g.epoch < g.appliedEpoch {
+		// A group's epochs start lower if its coordinator has lost records, or it was created again.
+		g.appliedEpoch = 0
 	}
 	g.hasNewPauses = g.hasNewPauses || len(g.paused) > 0
 	g.isJoined, g.hasJoined = true, true

@@ -63,3 +63,12 @@ async fn a_seek_is_repeated_on_a_new_stream() {
         "{sent:?}"
     );
 }
+
+#[tokio::test]
+async fn an_assignment_with_a_lower_epoch_is_acknowledged() {
+    let mut member = member();
+    receive(&mut member, assignment(7, &[(0, 5)]));
+    assert_eq!(requests(&mut member), ["follows 7"]);
+    receive(&mut member, assignment(2, &[(0, 5), (1, 0)]));
+    assert_eq!(requests(&mut member), ["follows 2"]);
+}

@@ -158,7 +158,9 @@ export class Session {
     const { assignment, committed, draining } = message;
     if (this.#isLeaving) return;
     if (draining) return this.#stream?.abandon("the broker is shutting down, or has lost its cluster");
-    if (assignment && !this.isJoined) this.#onJoined(assignment.epoch);
+    // A group's epochs start lower if its coordinator has lost records, or it was created again.
+    if (assignment && assignment.epoch < this.epoch) this.epoch = 0n;
+    if (assignment && !this.isJoined) this.#onJoined();
     if (committed) {
       this.#waitingTicks = 0;
       this.#commits.get(committed.requestSeq)?.(committed.offsets);
@@ -168,12 +170,10 @@ export class Session {
     this.#listener.onChange();
   }
 
-  #onJoined(epoch: bigint): void {
+  #onJoined(): void {
     this.isJoined = true;
     this.#heartbeatAt = performance.now();
     this.#failingSince = undefined;
-    // If the group was deleted and created again, its epochs have restarted, and the old epoch is meaningless.
-    if (epoch < this.epoch) this.epoch = 0n;
   }
 
   #onEnd(cause: HeadwaterError | undefined): void {
