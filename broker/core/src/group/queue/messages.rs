@@ -192,6 +192,15 @@ impl PartitionStatus {
         self.available + self.delayed + self.acquired + self.archiving
     }
 
+    /// Returns the number of records that are unfinished or were never delivered. `log` is the range
+    /// of offsets in the partition's log, and `count` counts the offsets of a range outside of gaps.
+    pub fn backlog(&self, log: Range<Offset>, count: impl Fn(Range<Offset>) -> u64) -> u64 {
+        // The queue learns of a loss only at a worker's next fetch. Until then, its unfinished
+        // records include lost ones.
+        let unfinished = self.unfinished().min(count(self.start..self.end));
+        unfinished + count(self.undelivered(log))
+    }
+
     /// Returns the offsets that were never delivered. `log` is the range of offsets in the
     /// partition's log.
     pub fn undelivered(&self, log: Range<Offset>) -> Range<Offset> {

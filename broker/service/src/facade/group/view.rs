@@ -179,7 +179,7 @@ impl Broker {
             end = end.min(self.record_end(partition.key()).await.unwrap_or(end));
         }
         let count = |offsets| self.image().count_outside_gaps(partition.key(), offsets);
-        let records = status.unfinished() + count(status.undelivered(bounds.log_start..end));
+        let records = status.backlog(bounds.log_start..end, count);
         Ok(Lag {
             bounds,
             log_records: count(bounds.log_start..bounds.high_watermark),

@@ -61,7 +61,7 @@ impl QueueSample {
                 continue;
             };
             let oldest = status.start.max(log.start);
-            let backlog = status.unfinished() + logs.count(key, status.undelivered(log.clone()));
+            let backlog = status.backlog(log.clone(), |offsets| logs.count(key, offsets));
             if oldest < log.end && backlog > 0 {
                 match logs.append_time_ms((key, oldest)) {
                     Some(time_ms) => {

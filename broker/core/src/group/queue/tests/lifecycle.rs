@@ -119,6 +119,14 @@ fn the_unreplicated_records_of_a_returning_leader_are_delivered() {
 }
 
 #[test]
+fn the_backlog_leaves_out_locked_records_that_a_gap_has_replaced() {
+    let mut queue = Queue::new(&[]);
+    queue.acquire(1, 0..10);
+    let count = |range| crate::metadata::count_outside(range, [offsets(4..100)].into_iter());
+    assert_eq!(queue.status().backlog(offsets(0..103), count), 7);
+}
+
+#[test]
 fn a_reset_drops_the_record_states_and_a_deletion_frees_all_memory() {
     let mut queue = Queue::new(&[]);
     queue.acquire(1, 0..10);
