@@ -124,8 +124,11 @@ impl Simulation {
                     // an offset in the same way, and the group reads the same records either way.
                     let start = self.check.history(*key).deletable_end;
                     let actual = stored.get(entry).map(|actual| start.max(*actual));
+                    let expected = self.check.committed_end(*key).min(*offset);
+                    // A group also reads the same records from every offset in one gap.
+                    let gaps = &self.check.history(*key).gaps;
                     assert!(
-                        actual >= Some(self.check.committed_end(*key).min(*offset)),
+                        actual.is_some_and(|it| it >= expected || gaps.joins(it, expected)),
                         "{group} is at {actual:?} in {key:?}, although {holder} had it at {offset}"
                     );
                 }

@@ -45,14 +45,17 @@ impl Simulation {
                 .filter_map(|(_, transaction)| transaction.copied.clone())
                 .collect();
             copied.sort_by_key(|range| range.start);
-            let mut end: Offset = self.check.history(source.input).deletable_end;
+            let input = self.check.history(source.input);
+            // A gap holds no input, so a job skips nothing by passing over it.
+            let reaches = |end, offset| offset <= end || input.gaps.joins(end, offset);
+            let mut end: Offset = input.deletable_end;
             for range in copied {
-                if range.start <= end {
+                if reaches(end, range.start) {
                     end = end.max(range.end);
                 }
             }
             assert!(
-                position <= end,
+                reaches(end, position),
                 "{} resumes at {position}, but the output for {end} is lost",
                 source.group
             );
