@@ -37,13 +37,18 @@ impl Simulation {
             return;
         }
         // Find the in-sync replicas that the move has removed. Ignore an impaired broker, because a
-        // lower minimum ISR size may have removed it from the ISR in the same step.
+        // lower minimum ISR size may have removed it from the ISR in the same step. Ignore a fenced
+        // one too: its fencing in the same step has removed it, before the move has completed.
         let image = self.check.image.clone();
-        let is_unimpaired = |id| image.broker(id).is_some_and(|it| it.impairment.is_none());
+        let is_healthy = |id| {
+            image
+                .broker(id)
+                .is_some_and(|it| it.impairment.is_none() && !it.fenced)
+        };
         let mut removed = before
             .isr
             .iter()
-            .filter(|id| !after.replicas.contains(id) && is_unimpaired(**id));
+            .filter(|id| !after.replicas.contains(id) && is_healthy(**id));
         assert!(
             !removed.any(|id| self.is_responsive(*id))
                 || after.replicas.iter().any(|id| self.is_responsive(*id)),
