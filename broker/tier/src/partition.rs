@@ -322,6 +322,12 @@ impl Partition {
         self.proposed_objects.clear();
         self.has_newer_manifest = false;
         let end = head.map_or(Offset::ZERO, |head| head.end);
+        // A commit that was given up can still succeed. Compaction may have merged segments since,
+        // so that its head ends inside an upload. The later uploads would then leave a gap.
+        let contains_end = |(&start, upload): (&Offset, &Upload)| start < end && end < upload.end;
+        if self.uploads.iter().any(contains_end) {
+            self.uploads.clear();
+        }
         self.uploads.retain(|&start, _| start >= end);
     }
 

@@ -266,6 +266,18 @@ fn after_a_failed_commit_nothing_is_committed_past_the_gap() {
 }
 
 #[test]
+fn a_late_head_that_ends_inside_an_upload_leaves_no_gap() {
+    let mut fixture = Fixture::new(None);
+    let merged = log(0, &[(0, 20), (20, 30)]);
+    for job in uploads(&fixture.plan(None, &merged, 0)) {
+        fixture.finish(&job);
+    }
+    let actions = fixture.plan(Some(head(1, 0, 10)), &merged, 1);
+    assert!(writes(&actions).is_empty());
+    assert_eq!(ranges(&uploads(&actions)), [(10, 20), (20, 30)]);
+}
+
+#[test]
 fn the_tier_skips_a_gap_only_if_it_is_unreadable() {
     let mut fixture = Fixture::new(Some(head(4, 0, 10)));
     // Tiering was off, and retention has deleted offsets 10 to 30.
