@@ -3,6 +3,7 @@
 use headwater_core::node::PublishedState;
 use headwater_core::replica::LogMatch;
 use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
@@ -25,6 +26,10 @@ impl Simulation {
         let may_have_forgotten = self.machine(id).power_loss_ends.contains_key(&key);
         let applied = &mut self.check.history(key).gaps.applied_losses;
         match state.log_match {
+            // A new copy starts, for example after a move, and has applied no loss.
+            _ if state.view.end() == Offset::ZERO => {
+                applied.remove(&id);
+            }
             LogMatch::Confirmed if is_current && is_in_sync => {
                 applied.insert(id, loss_epoch);
             }
