@@ -27,7 +27,7 @@ spec:
     backend: s3
     bucket: acme-logs
     region: eu-central-1
-    prefix: headwater/prod
+    prefix: prod
     credentialsSecret: {name: tier-key}
     # After the loss of all disks, a restore lacks the records of this last period.
     recoveryPoint: 1m
