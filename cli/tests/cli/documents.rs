@@ -23,6 +23,7 @@ const ONE_BROKER: &[&str] = &[
     "docs/guides/records.md",
     "docs/operations/bucket-replication.md",
     "docs/operations/compaction.md",
+    "docs/operations/disaster-recovery.md",
     "docs/operations/permissions.md",
     "docs/operations/sizing.md",
     "docs/operations/standalone.md",
@@ -75,8 +76,12 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("CONTRIBUTING.md", "", "these commands start the tests and generators"),
     ("", "cargo xtask ", "takes minutes; the proofs build the image and the packages"),
     ("docs/operations/production.md", "", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
-    ("docs/operations/production-restore.md", "", "needs Kubernetes; e2e/tests/kubernetes/long/guide.rs runs the same steps for another Cluster, not these lines"),
-    ("docs/operations/tenants.md#On Kubernetes", "seq ", "needs Kubernetes; not tested"),
+    ("docs/operations/production-restore.md", "", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
+    ("docs/operations/tenants.md#On Kubernetes", "", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
+    ("docs/operations/replace-broker.md#On Kubernetes", "", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
+    ("docs/operations/upgrade.md", "helm ", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs this line"),
+    ("docs/operations/upgrade.md", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
+    ("docs/operations/disaster-recovery.md#Prepare", "", "needs Kubernetes; e2e/tests/kubernetes/long/guide.rs runs these lines"),
     ("", "helm ", "needs Kubernetes; e2e/tests/kubernetes installs, upgrades and uninstalls"),
     ("", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes tests the operations, not these lines"),
     ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
@@ -267,6 +272,8 @@ fn execute_with(page: &str, connect: impl Fn(&mut Command)) {
     let directory = Path::new(program.get_program())
         .parent()
         .expect("a directory");
+    // Some pipelines also need a standard tool, such as `xargs`.
+    let path = format!("{}:/usr/bin:/bin", directory.display());
     let variables = || {
         program
             .get_envs()
@@ -278,7 +285,7 @@ fn execute_with(page: &str, connect: impl Fn(&mut Command)) {
             .args(["-c", &command.text])
             .env_clear()
             .envs(variables())
-            .env("PATH", directory)
+            .env("PATH", &path)
             .stdin(Stdio::null());
         connect(&mut shell);
         let run = run_to_completion(&mut shell);

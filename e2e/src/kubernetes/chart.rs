@@ -31,8 +31,10 @@ impl Kubernetes {
             .len()
     }
 
-    /// Creates an empty namespace, after removing anything left by an earlier run.
-    pub(super) async fn recreate_namespace(&self) {
+    /// Creates an empty namespace for the release, after removing the release and anything else that
+    /// an earlier run or test has left there.
+    pub async fn recreate_namespace(&self) {
+        INSTALLED.store(false, Ordering::Relaxed);
         if self.namespace_exists(NAMESPACE).await {
             helm(&[
                 "uninstall",

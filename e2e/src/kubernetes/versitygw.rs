@@ -24,21 +24,27 @@ impl Kubernetes {
     /// Starts a server that complies with the restricted Pod Security profile, and waits until it
     /// is available.
     pub async fn start_object_storage(&self) -> ObjectStorage {
+        self.start_object_storage_in(NAMESPACE).await
+    }
+
+    /// Like `start_object_storage`, in another namespace. Delete that namespace to discard the
+    /// server.
+    pub async fn start_object_storage_in(&self, namespace: &str) -> ObjectStorage {
         let program = std::fs::read(Versitygw::program()).expect("the program can be read");
         let image = pack(NAME, &program);
         let archive = tempfile::NamedTempFile::new().expect("a temporary file");
         std::fs::write(archive.path(), &image.bytes).expect("a temporary file can be written");
         self.load_image(archive.path());
         let storage = ObjectStorage {
-            account: Account::new("root"),
-            endpoint: format!("http://{NAME}.{NAMESPACE}.svc:{PORT}"),
+            account: Account::new("brokers"),
+            endpoint: format!("http://{NAME}.{namespace}.svc:{PORT}"),
             bucket: "tier",
         };
         let manifests = storage.manifests(&image.reference);
-        self.apply(NAMESPACE, &manifests)
+        self.apply(namespace, &manifests)
             .await
             .expect("restricted Pod Security allows it");
-        self.await_available(NAME).await;
+        self.await_available(namespace, NAME).await;
         storage
     }
 

@@ -33,12 +33,12 @@ impl Kubernetes {
     }
 
     /// Waits until the single pod of a Deployment is available.
-    pub async fn await_available(&self, deployment: &str) {
+    pub async fn await_available(&self, namespace: &str, deployment: &str) {
         let is_available = |deployment: &Deployment| {
             let status = deployment.status.as_ref();
             status.and_then(|status| status.available_replicas) == Some(1)
         };
-        self.await_condition(NAMESPACE, deployment, "is available", is_available)
+        self.await_condition(namespace, deployment, "is available", is_available)
             .await;
     }
 

@@ -24,7 +24,7 @@ async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     let manifests = manifests.to_str().expect("the clone's path is text");
     kubectl(&["apply", "-n", NAMESPACE, "-f", manifests]).expect_success();
     for service in ["order-api", "order-processor"] {
-        kube.await_available(service).await;
+        kube.await_available(NAMESPACE, service).await;
     }
 
     let forward = kube.kubectl_forward("order-api", 8080).await;

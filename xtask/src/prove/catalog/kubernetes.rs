@@ -49,7 +49,7 @@ pub(super) fn units() -> Vec<Unit> {
         unit("operator/api-outage", 3)
             .needs(&[Nodes])
             .tests(suite.take("security::users_of_another_namespace")),
-        unit("operator/production", 4).tests(suite.take("production::")),
+        unit("operator/production", 10).tests(suite.take("production::")),
         unit("operator/resources", 5)
             .tests(suite.take("bad_manifests:: clusters:: omissions:: topics::")),
         unit("operator/security", 6).tests(suite.take("mirror:: security::")),
