@@ -194,6 +194,22 @@ fn stalled_readers_leave_little_in_the_kernel_and_are_reported() {
     assert!(finding.contains("127.0.0.1"), "{finding}");
 }
 
+/// The broker's memory holds about 30 responses. If each stalled reader kept its response for the
+/// usual 10 seconds, the other reader could wait for longer than Kafka's request timeout.
+#[test]
+fn a_reader_is_served_behind_many_stalled_ones() {
+    let settings = [
+        "memory.limit_bytes=128MiB",
+        "limits.partitions_max=100",
+        "limits.connections_max=300",
+    ];
+    let site = Site::start(Vec::new(), &settings, 1_000_000);
+    let _readers = site.stall_readers(200);
+    let elapsed = site.read_five_times();
+    eprintln!("behind 200 stalled readers, another took {elapsed:.1?}");
+    assert!(elapsed < Duration::from_secs(30));
+}
+
 #[test]
 fn blocked_producers_leave_little_in_the_kernel() {
     const PRODUCERS: u64 = 60;

@@ -220,6 +220,11 @@ pub const VALIDATE_WINDOW_DIVISOR: u64 = 4;
 /// Maximum time that a response may stay unread while others wait for its memory. A healthy reader
 /// consumes the largest response in a second.
 pub const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Stalled readers may also be among the requests that wait for memory, and each would hold it for
+/// another [`UNREAD_RESPONSE_TIMEOUT`]. So once a request has waited this long, it also disconnects
+/// readers whose sockets have taken no data for [`BLOCKED_WRITE_TIMEOUT`].
+pub const LONG_MEMORY_WAIT: Duration = Duration::from_secs(5);
+pub const BLOCKED_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Interval at which a request that waits for memory looks for responses that have stayed unread
 /// too long.
 pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);

@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use super::unread::UnreadResponses;
-use crate::runtime::limits::UNREAD_CHECK_INTERVAL;
+use crate::runtime::limits::{LONG_MEMORY_WAIT, UNREAD_CHECK_INTERVAL};
 use crate::runtime::net::CloseHandle;
 
 /// A namespace, or a principal that belongs to no namespace. `None` stands for the cluster itself,
@@ -177,6 +177,7 @@ impl Pool {
     }
 
     async fn wait(&self, tenant: &Tenant, amount: usize) -> Reservation {
+        let start = Instant::now();
         let waiter = Waiter::new(self, tenant);
         let _turn = waiter.queue.lock().await;
         loop {
@@ -186,7 +187,7 @@ impl Pool {
                 if self.fits(&state, tenant, amount) {
                     return self.reserve(&mut state, tenant, amount);
                 }
-                disconnect_stalled(&mut state, tenant);
+                disconnect_stalled(&mut state, tenant, start.elapsed() >= LONG_MEMORY_WAIT);
             }
             drop(timeout(UNREAD_CHECK_INTERVAL, released).await);
         }
@@ -206,11 +207,16 @@ impl Pool {
 }
 
 /// Closes the connection whose response has been unread longest, if that response has exceeded the
-/// timeout. It spares tenants that use less memory than the tenant `waiting`.
-fn disconnect_stalled(state: &mut State, waiting: &Tenant) {
+/// timeout. After a long wait, a blocked socket suffices. It spares tenants that use less memory than
+/// the tenant `waiting`.
+fn disconnect_stalled(state: &mut State, waiting: &Tenant, has_waited_long: bool) {
     let now = Instant::now();
     let uses_as_much = |tenant: &Tenant| state.used_by(tenant) >= state.used_by(waiting);
-    if let Some(id) = state.unread.oldest_overdue(now, uses_as_much) {
+    let mut stalled = state.unread.oldest_overdue(now, uses_as_much);
+    if stalled.is_none() && has_waited_long {
+        stalled = state.unread.oldest_blocked(now, uses_as_much);
+    }
+    if let Some(id) = stalled {
         state.unread.disconnect(now, id);
     }
 }

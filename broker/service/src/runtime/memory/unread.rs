@@ -8,7 +8,9 @@ use headwater_settings::format_size;
 use tokio::time::Instant;
 
 use super::pool::Tenant;
-use crate::runtime::limits::{MEMORY_FINDING_LIFETIME, MIB, UNREAD_RESPONSE_TIMEOUT};
+use crate::runtime::limits::{
+    BLOCKED_WRITE_TIMEOUT, MEMORY_FINDING_LIFETIME, MIB, UNREAD_RESPONSE_TIMEOUT,
+};
 use crate::runtime::net::CloseHandle;
 
 #[derive(Default)]
@@ -78,15 +80,38 @@ impl UnreadResponses {
             .map(|it| it.id)
     }
 
+    /// Returns the id of the oldest response whose tenant is selected, and whose socket has taken no
+    /// data for [`BLOCKED_WRITE_TIMEOUT`].
+    pub(super) fn oldest_blocked(
+        &self,
+        now: Instant,
+        is_selected: impl Fn(&Tenant) -> bool,
+    ) -> Option<u64> {
+        let is_blocked = |reader: &CloseHandle| {
+            let since = reader.blocked_since();
+            !reader.is_closed() && since.is_some_and(|it| it + BLOCKED_WRITE_TIMEOUT <= now)
+        };
+        self.responses
+            .values()
+            .find(|it| is_blocked(&it.reader) && is_selected(&it.tenant))
+            .map(|it| it.id)
+    }
+
     /// Closes the connection of a response.
     pub(super) fn disconnect(&mut self, now: Instant, id: u64) {
-        let Some(UnreadResponse { tenant, reader, .. }) = self.responses.get(&id) else {
+        let Some(UnreadResponse {
+            since,
+            tenant,
+            reader,
+            ..
+        }) = self.responses.get(&id)
+        else {
             return;
         };
         tracing::warn!(
             client = reader.client().map(tracing::field::display),
             tenant = tenant.as_ref().map(PrincipalName::as_str),
-            seconds = UNREAD_RESPONSE_TIMEOUT.as_secs(),
+            seconds = now.duration_since(*since).as_secs(),
             "disconnecting a client that does not read a response while others wait for memory; \
              raise memory.limit_bytes to avoid this"
         );
@@ -105,8 +130,8 @@ impl UnreadResponses {
         let name = |client: Option<IpAddr>| client.map_or("unknown".into(), |it| it.to_string());
         if let Some(disconnects) = self.recent_disconnects(now) {
             return Some(format!(
-                "clients left responses unread for {seconds} s while others waited for that \
-                 memory; connections closed: {}, the last one from {}",
+                "clients left responses unread while others waited for that memory; \
+                 connections closed: {}, the last one from {}",
                 disconnects.count,
                 name(disconnects.last_client)
             ));

@@ -11,11 +11,12 @@ use std::task::{Context, Poll, ready};
 use futures::FutureExt as _;
 use futures::task::AtomicWaker;
 use headwater_tls::Stream;
+use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::{Sleep, sleep};
+use tokio::time::{Instant, Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
 use super::frames::{FrameGate, HTTP2_PREFACE_BYTES, starts_http2};
@@ -34,6 +35,7 @@ struct State {
     client: Option<IpAddr>,
     is_closed: AtomicBool,
     is_aborted: AtomicBool,
+    blocked_since: Mutex<Option<Instant>>,
     waker: AtomicWaker,
 }
 
@@ -48,6 +50,11 @@ impl CloseHandle {
     /// Returns `None` for a handle that belongs to no connection.
     pub(crate) fn client(&self) -> Option<IpAddr> {
         self.0.client
+    }
+
+    /// Returns the time since which the socket has taken no data, if a write is waiting for it.
+    pub(crate) fn blocked_since(&self) -> Option<Instant> {
+        *self.0.blocked_since.lock()
     }
 
     /// Closes the connection, and discards the data that the kernel has not sent yet.
@@ -284,12 +291,15 @@ impl Connection {
         result
     }
 
-    /// Notes a write of `bytes`, and returns that number.
-    fn note_write(&self, bytes: usize) -> usize {
-        if bytes >= LARGE_WRITE_BYTES {
+    /// Records whether a write was large, and whether it was blocked.
+    fn note_write(&self, written: &Poll<io::Result<usize>>) {
+        if let Poll::Ready(Ok(LARGE_WRITE_BYTES..)) = written {
             self.status.has_large_buffers.store(true, Ordering::Relaxed);
         }
-        bytes
+        let mut blocked_since = self.close_handle.0.blocked_since.lock();
+        *blocked_since = written
+            .is_pending()
+            .then(|| blocked_since.unwrap_or_else(Instant::now));
     }
 
     fn poll_read_unadmitted(
@@ -401,8 +411,10 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.poll_output(context, |stream, context| stream.poll_write(context, bytes))
-            .map_ok(|bytes| self.note_write(bytes))
+        let written =
+            self.poll_output(context, |stream, context| stream.poll_write(context, bytes));
+        self.note_write(&written);
+        written
     }
 
     fn poll_write_vectored(
@@ -410,10 +422,11 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.poll_output(context, |stream, context| {
+        let written = self.poll_output(context, |stream, context| {
             stream.poll_write_vectored(context, slices)
-        })
-        .map_ok(|bytes| self.note_write(bytes))
+        });
+        self.note_write(&written);
+        written
     }
 
     fn is_write_vectored(&self) -> bool {
