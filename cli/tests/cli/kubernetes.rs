@@ -152,16 +152,17 @@ fn remote_api_server_is_reached_through_the_proxy() {
     let api = MockApiServer::start(demo_objects);
     let server = replace_server_url(&api, "http://k8s.example:8080");
     let address = server.trim_start_matches("http://");
-    let (proxy, requests) = proxy(address.parse().expect("an address"));
-    let tunnels = || std::mem::take(&mut *requests.lock().expect("no panic"));
-    let status = || {
+    let address = address.parse().expect("an address");
+    // Each run gets its own proxy, which may record a spare connection after the run has ended.
+    let tunnels_of_status = || {
+        let (proxy, requests) = proxy(address);
         let mut command = api.command();
         command.env("HTTP_PROXY", format!("http://{proxy}"));
         command.env_remove("NO_PROXY").env_remove("no_proxy");
-        run_to_completion(command.args(["k8s", "status"])).exits(0)
+        run_to_completion(command.args(["k8s", "status"])).exits(0);
+        requests.lock().expect("no panic").clone()
     };
-    status();
-    let requests = tunnels();
+    let requests = tunnels_of_status();
     assert!(
         !requests.is_empty()
             && requests
@@ -171,8 +172,7 @@ fn remote_api_server_is_reached_through_the_proxy() {
     );
     // As in kubectl, a local server bypasses the proxy.
     replace_server_url(&api, &server);
-    status();
-    assert_eq!(tunnels(), Vec::<String>::new());
+    assert_eq!(tunnels_of_status(), Vec::<String>::new());
 }
 
 #[test]
