@@ -38,7 +38,6 @@ use headwater_broker_service::runtime::secret::Secret;
 use headwater_broker_service::runtime::task::spawn;
 use headwater_broker_service::runtime::tls::{InternalTls, Listener, Tls};
 use headwater_core::ids::ClusterId;
-use headwater_core::limits::INTERNAL_CONNECTIONS_MAX;
 use headwater_core::metadata::FEATURE_LEVEL;
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
@@ -114,7 +113,7 @@ pub fn serve(
             recovery,
         } = deps;
         let limiter = ConnectionLimit::new(
-            INTERNAL_CONNECTIONS_MAX,
+            settings.descriptors.internal,
             Default::default(),
             Default::default(),
         );

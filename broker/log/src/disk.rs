@@ -11,17 +11,22 @@
 //! - After a failed `sync`, durability is unknown, even if a later one succeeds: the kernel may
 //!   have dropped the pages and marked them clean. Callers never retry.
 //! - A removed or renamed file stays usable through its open handles.
+//!
+//! Only a real disk can have symbolic links. A link counts as the file or directory that it leads
+//! to, except that a rename or a removal applies to the link itself.
 
+mod budget;
 mod os;
 mod release;
 pub mod sim;
 pub mod suite;
 
+pub use budget::{BudgetedDisk, DescriptorShortage};
 pub use os::OsDisk;
 
 use bytes::Bytes;
 use std::io;
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 /// A data directory.
@@ -66,11 +71,27 @@ pub trait Disk: Send + Sync + 'static {
     }
     /// Removes an empty directory.
     fn remove_dir(&self, path: &Path) -> io::Result<()>;
+    /// Returns the target of `path` if that is a symbolic link.
+    fn link_target(&self, path: &Path) -> Option<PathBuf>;
+    /// Removes a symbolic link to a directory. The directory stays if an operator has created it.
+    fn remove_link(&self, path: &Path) -> io::Result<()> {
+        self.remove_file(path)
+    }
     /// Makes the entries of a directory durable (not the contents of the files in it).
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
     /// Returns the total and free space of the file system that holds the data directory.
     fn space(&self) -> io::Result<DiskSpace>;
+    /// Only a [`BudgetedDisk`] counts shortages.
+    fn descriptor_shortage(&self) -> DescriptorShortage {
+        DescriptorShortage::default()
+    }
+    /// A [`BudgetedDisk`] syncs files on its own, to close them. This registers the one callback
+    /// for a past or future failure of such a sync.
+    fn on_early_sync_failure(&self, _callback: SyncFailureCallback) {}
 }
+
+/// Receives the reason of a failed sync, possibly more than once. It may use the disk.
+pub type SyncFailureCallback = Box<dyn Fn(&str) + Send + Sync>;
 
 /// Total and available space of a file system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

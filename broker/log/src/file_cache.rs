@@ -1,8 +1,8 @@
 //! A bounded cache of open segment files, shared by all partitions of a data directory.
 //!
-//! The number of descriptors does not grow with the number of partitions: the least recently used
-//! file is evicted, and closes when its last reader is done. Readers hold an `Arc`, so eviction
-//! never breaks a read.
+//! The least recently used file is evicted, and closes when its last reader or writer is done. They
+//! hold an `Arc`, so eviction never breaks a read. More files than the cache holds can thus be open;
+//! [`crate::BudgetedDisk`] limits the descriptors of all of them.
 
 use crate::{Disk, DiskFile};
 use std::collections::{BTreeMap, HashMap};

@@ -69,10 +69,11 @@ impl SyncJob {
             return Ok(None);
         };
         let mut bytes = vec![0; len as usize];
-        let got = range
-            .file
-            .read_at(&mut bytes, range.start_position)
-            .map_err(|source| self.io_error("read", range.segment_base, source))?;
+        let got = match range.file.read_at(&mut bytes, range.start_position) {
+            // The segment was removed after the job was created, and has lost its descriptor.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            read => read.map_err(|source| self.io_error("read", range.segment_base, source))?,
+        };
         bytes.truncate(got);
         let bytes = Bytes::from(bytes);
         let mut end = range.start_offset;

@@ -3,6 +3,7 @@
 pub mod auth;
 pub mod browser;
 pub mod clock;
+pub mod descriptors;
 #[cfg(test)]
 pub(crate) mod documentation;
 pub mod error;

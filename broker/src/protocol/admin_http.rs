@@ -27,7 +27,6 @@ use crate::facade::Broker;
 use crate::facade::authorization_header::log_in;
 use crate::runtime::auth::{Action, ClientInfo, Resource};
 use crate::runtime::lifecycle::Readiness;
-use crate::runtime::limits::HTTP_CONNECTIONS_MAX;
 use crate::runtime::net::{Admission, Connection, ConnectionLimit, Incoming, TlsOffer};
 
 /// Grace period for in-flight scrapes at shutdown.
@@ -51,6 +50,7 @@ pub(crate) async fn serve(
     listener: TcpListener,
     tls: Option<TlsOffer>,
     state: HttpState,
+    connections_max: usize,
     connection_timeout: Duration,
     stop: impl Future<Output = ()>,
 ) {
@@ -61,23 +61,20 @@ pub(crate) async fn serve(
         .route("/version", get(version))
         .with_state(state);
     // The spare permit admits a connection while the oldest one is being closed.
-    let connection_limit = ConnectionLimit::new(
-        HTTP_CONNECTIONS_MAX + 1,
-        Default::default(),
-        Default::default(),
-    );
+    let connection_limit =
+        ConnectionLimit::new(connections_max + 1, Default::default(), Default::default());
     let mut incoming = Incoming::new(listener, connection_limit, tls, Admission::Immediate);
     let mut connections = JoinSet::new();
     let mut oldest_first = VecDeque::new();
     tokio::pin!(stop);
     loop {
         tokio::select! {
-            Some(Ok(connection)) = incoming.next(), if connections.len() <= HTTP_CONNECTIONS_MAX => {
+            Some(Ok(connection)) = incoming.next(), if connections.len() <= connections_max => {
                 let served = serve_connection(connection, app.clone(), connection_timeout);
                 oldest_first.retain(|task: &AbortHandle| !task.is_finished());
                 oldest_first.push_back(connections.spawn(served));
                 // Closing the oldest connection keeps idle clients from locking out the probes.
-                if oldest_first.len() > HTTP_CONNECTIONS_MAX
+                if oldest_first.len() > connections_max
                     && let Some(oldest) = oldest_first.pop_front()
                 {
                     oldest.abort();

@@ -137,6 +137,7 @@ impl Simulation {
 
     /// Ends the machine's process, if there is one, and schedules a restart.
     pub(super) fn exit(&mut self, id: MachineId, exit: Exit) {
+        self.count_descriptor_shortage(id);
         let (now_ms, survival) = (self.now_ms, Survival::Seeded(self.rng.bits()));
         let machine = self.machine_mut(id);
         machine.disk = match exit {

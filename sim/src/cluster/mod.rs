@@ -10,6 +10,7 @@ pub mod bugs;
 mod check;
 mod clients;
 mod clock;
+mod descriptors;
 mod disaster;
 mod faults;
 mod groups;

@@ -85,11 +85,15 @@ pub(super) struct Scenario {
     /// Whether all topics have the durability `replicated`.
     pub(super) has_only_unsynced_topics: bool,
     pub(super) has_disasters: bool,
+    /// Whether clocks are wrong by 400 days for a while. All topics then expire by time only.
+    pub(super) has_wrong_clocks: bool,
     pub(super) has_queues: bool,
     /// If set, a small limit for the coordinators' memory. The run then has one queue, and no
     /// groups or transactions.
     pub(super) queue_memory_bytes: Option<usize>,
     pub(super) transfers: Option<TransferScenario>,
+    /// If set, the budget of each data directory. The operating system then refuses descriptors too.
+    pub(super) descriptors_max: Option<usize>,
 }
 
 /// Chances per mille.
@@ -109,8 +113,14 @@ impl Scenario {
         let is_mixed = profile == Profile::Mixed;
         scenario.has_racks = is_mixed;
         scenario.has_queues = is_mixed || profile == Profile::Queues;
+        if profile == Profile::Descriptors {
+            scenario.descriptors_max = Some(*extra.choose(&[2, 4, 8, 1_000]));
+        }
         if profile == Profile::Queues {
             return scenario.with_queues(seed, &mut extra);
+        }
+        if profile == Profile::Clocks {
+            return scenario.with_wrong_clocks(&mut extra);
         }
         if profile == Profile::Losses {
             return scenario.with_repeated_losses(seed, &mut extra);
@@ -182,6 +192,27 @@ impl Scenario {
         }
     }
 
+    /// Leaves out everything but time that could delete a record, so that each deletion shows what
+    /// a broker has taken for the record's age.
+    fn with_wrong_clocks(self, rng: &mut Rng) -> Scenario {
+        let mut faults = vec![Fault::Kill, Fault::CleanShutdown, Fault::Isolation];
+        faults.retain(|_| rng.below(2) == 0);
+        // This fault is not injected here. The checks that rely on the brokers' clocks look for it.
+        faults.push(Fault::ClockJump);
+        Scenario {
+            has_wrong_clocks: true,
+            broker_count: *rng.choose(&[1, 3, 3]),
+            duration_ms: 20_000,
+            faults,
+            fault_interval_ms_max: Some(15_000),
+            fault_duration_ms: (500, 3_000),
+            has_triggered_faults: false,
+            actions: Vec::new(),
+            clock_drift_max: 0,
+            ..self
+        }
+    }
+
     fn generate(rng: &mut Rng) -> Scenario {
         let fault_share = *rng.choose(&[100, 200, 400, 700]);
         let mut faults = Fault::value_variants().to_vec();
@@ -238,9 +269,11 @@ impl Scenario {
             is_healthy: false,
             has_only_unsynced_topics: false,
             has_disasters: false,
+            has_wrong_clocks: false,
             has_queues: false,
             queue_memory_bytes: None,
             transfers: None,
+            descriptors_max: None,
         }
     }
 }

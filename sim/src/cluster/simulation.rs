@@ -9,6 +9,7 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
+use super::admin::LogEndSamples;
 use super::agenda::Agenda;
 use super::check::Checker;
 use super::clients::{Consumer, CursorProducer, Producer, Response};
@@ -106,6 +107,7 @@ pub(super) struct Simulation {
     pub(super) tier: Option<TierWorld>,
     pub(super) mirrors: Option<MirrorWorld>,
     pub(super) disasters: Disasters,
+    pub(super) log_end_samples: LogEndSamples,
     pub(super) check: Checker,
 }
 
@@ -143,6 +145,7 @@ impl Simulation {
             transfers: TransferStore::default(),
             tier: profile.has_tier(seed).then(|| TierWorld::for_seed(seed)),
             disasters: Disasters::default(),
+            log_end_samples: LogEndSamples::default(),
             check: Checker::default(),
         }
     }
@@ -154,11 +157,20 @@ impl Simulation {
         if self.scenario.has_disasters {
             self.run_disasters();
         }
+        if self.scenario.has_wrong_clocks {
+            self.run_wrong_clocks();
+        }
         self.run_until(self.now_ms + self.scenario.duration_ms);
         self.recover();
+        if self.scenario.has_wrong_clocks {
+            self.await_expiry_of_all_records();
+        }
         self.check_resumed_copies();
         self.finish_transfers();
         self.finish_tier();
+        for id in self.machine_ids() {
+            self.count_descriptor_shortage(id);
+        }
     }
 
     /// Starts the missing brokers, the clients, the administrator and the faults.
@@ -266,6 +278,7 @@ impl Simulation {
                 self.create_missing_topic();
                 self.attach_clients();
                 self.check_liveness();
+                self.check_age_of_deleted_records();
                 self.check_tier_ownership();
                 self.audit_compaction();
                 self.sample_committed_reads();

@@ -131,3 +131,38 @@ fn a_silent_bucket_shrinks_an_isr_only_without_the_timeout() {
     let failure = failure(Some(Bug::TransferNeverTimesOut)).unwrap_or_default();
     assert!(failure.contains("an ISR shrinks"), "{failure}");
 }
+
+#[test]
+fn brokers_keep_their_promises_without_enough_descriptors() {
+    let mut counts = String::new();
+    for seed in 1..=3 {
+        let outcome = run(Profile::Descriptors, seed, None, false);
+        assert_eq!(outcome.failure, None, "seed {seed}");
+        counts += &outcome.counts.to_string();
+    }
+    assert!(counts.contains("syncs to free a descriptor"));
+    assert!(counts.contains("refused descriptors"));
+}
+
+#[test]
+fn wrong_clocks_delete_no_record_early_and_keep_none_forever() {
+    for seed in 1..=4 {
+        assert_eq!(
+            run(Profile::Clocks, seed, None, false).failure,
+            None,
+            "seed {seed}"
+        );
+    }
+}
+
+#[test]
+fn a_wrong_clock_that_is_trusted_or_leaves_its_dates_is_found() {
+    for (bug, symptom) in [
+        (Bug::ClockTrustedAtStart, "has deleted a record after"),
+        (Bug::FutureDatesKept, "all records have expired"),
+    ] {
+        let mut failures =
+            (1..=20).filter_map(|seed| run(Profile::Clocks, seed, Some(bug), false).failure);
+        assert!(failures.any(|it| it.contains(symptom)), "{bug:?}");
+    }
+}

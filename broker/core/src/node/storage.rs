@@ -47,7 +47,7 @@ struct Failure {
 impl Storage {
     /// Creates the state of a healthy directory.
     pub fn new(log: LogEnv, guard: DiskGuard, limits: GuardLimits) -> Arc<Storage> {
-        Arc::new(Storage {
+        let storage = Arc::new(Storage {
             log,
             guard: Mutex::new(guard),
             full: AtomicBool::new(false),
@@ -59,7 +59,15 @@ impl Storage {
             limits,
             failed: AtomicBool::new(false),
             failure: Mutex::default(),
-        })
+        });
+        let weak = Arc::downgrade(&storage);
+        let fail = move |reason: &str| {
+            if let Some(storage) = weak.upgrade() {
+                storage.fail_with(reason);
+            }
+        };
+        storage.log.disk.on_early_sync_failure(Box::new(fail));
+        storage
     }
 
     /// Returns the disk, journal and sync marks of the logs.
@@ -187,8 +195,8 @@ impl Storage {
     /// Writes and syncs one byte, so that the caller can time the disk's response. Blocks.
     pub fn probe(&self) {
         let (disk, path) = (&self.log.disk, Path::new("probe"));
-        // Only the elapsed time matters, so errors are ignored here. A full disk or a lack of file
-        // descriptors is reported by other writes.
+        // Only the elapsed time matters, so errors are ignored here. A full disk is reported by
+        // other writes.
         let Ok(file) = disk.open(path, true) else {
             return;
         };
@@ -374,6 +382,21 @@ mod tests {
         assert!(!storage.is_full(), "about 1 GiB is left");
         storage.charge(2 << 30);
         assert!(storage.is_full());
+    }
+
+    #[test]
+    fn a_failed_sync_of_a_file_that_the_disk_closes_fails_the_directory() {
+        use headwater_log::BudgetedDisk;
+        use headwater_log::sim::{Fault, SimOp};
+
+        let sim = SimDisk::new(1);
+        let disk = Arc::new(BudgetedDisk::new(Arc::new(sim.clone()), 1, || {}));
+        let storage = Storage::with_headroom(disk.clone(), 1 << 30);
+        let unsynced = disk.open(Path::new("unsynced"), true).unwrap();
+        unsynced.write_at(&[b"x"], 0).unwrap();
+        sim.inject(Fault::once(SimOp::Sync));
+        disk.open(Path::new("other"), true).unwrap();
+        assert!(storage.failure().unwrap().starts_with("sync unsynced: "));
     }
 
     #[test]

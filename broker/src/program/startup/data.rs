@@ -37,7 +37,6 @@ use crate::runtime::limits::{
     JOURNAL_FILES_MIN,
 };
 use crate::runtime::metrics::Metrics;
-use crate::runtime::platform::raise_descriptor_limit;
 use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
@@ -87,8 +86,8 @@ fn journal_limits(settings: &Settings, disk_bytes: u64) -> JournalLimits {
             JOURNAL_BLOCK_BYTES_MIN,
             settings.storage.journal_block_bytes_max,
         ),
-        // Use only part of the limit: connections and readers need descriptors too.
-        files_max: (raise_descriptor_limit() / 4 / shards)
+        // A running checkpoint can hold as many files again, and readers need some too.
+        files_max: (settings.descriptors.files / 3 / shards)
             .clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
         ..JournalLimits::SMALL
     }
@@ -195,6 +194,8 @@ fn open_all(
     }
     defaults::set_if_single_broker(settings, &mut metadata)?;
     let image = metadata.image();
+    // No replica may run before the clock is checked. A background task proposes the result.
+    clock.observe(&image, broker_id);
     findings::add_findings(
         &findings,
         &last_run,

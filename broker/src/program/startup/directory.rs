@@ -39,7 +39,7 @@ pub(super) fn lock_and_read_identity(settings: &Settings) -> anyhow::Result<Lock
     let disk = OsDisk::open(&settings.data_dir)
         .with_context(|| format!("cannot open the data directory {data_dir}"))?;
     crate::program::restore::check_finished(&settings.data_dir)?;
-    read_identity(settings, Arc::new(disk))
+    read_identity(settings, settings.descriptors.limit_files(disk))
 }
 
 pub(super) fn read_identity(

@@ -36,7 +36,14 @@ async fn start_with_timeout(connection_timeout: Duration) -> Server {
     };
     let (stop, stopped) = oneshot::channel();
     let stopped = async { stopped.await.unwrap() };
-    let task = tokio::spawn(serve(listener, None, state, connection_timeout, stopped));
+    let task = tokio::spawn(serve(
+        listener,
+        None,
+        state,
+        HTTP_CONNECTIONS_MAX,
+        connection_timeout,
+        stopped,
+    ));
     Server {
         address,
         readiness,

@@ -74,7 +74,7 @@ impl Process {
         let guard = startup.guard.insert(DiskGuard::open(disk.clone(), limits)?);
         guard.release_reserve_if_low()?;
         identity.check_journal()?;
-        let (incarnation, wall_ms) = (startup.incarnation, self.clock.now().wall_ms);
+        let (incarnation, wall_ms) = (startup.incarnation, self.clock.trusted_wall_ms());
         let opened = open_metadata(&disk, identity, (cluster, joined), incarnation, wall_ms)?;
         let image = opened.backend.image();
         let first_id = image
@@ -97,7 +97,8 @@ impl Simulation {
         if machine.process.is_some() || machine.is_removed {
             return;
         }
-        let disk: Arc<dyn Disk> = Arc::new(machine.disk.clone());
+        let disk = self.open_disk(id);
+        let machine = self.machine(id);
         let boot = format!("boot {}", machine.boot_count);
         let identity = match Identity::open(disk.clone(), storage, &boot) {
             Ok(identity) => identity,
@@ -287,6 +288,7 @@ impl Simulation {
             identity.prune_incarnations(startup.incarnation)?;
             let metadata = process.metadata.as_ref().expect("the metadata is open");
             let image = metadata.image.clone();
+            process.clock.observe(&image, own_id);
             let guard = startup.guard.expect("the guard is open");
             let logs = open_logs(&startup.disk, storage_config, guard, &image, own_id)?;
             let lost_frames = logs.journal_report.frames_lost;

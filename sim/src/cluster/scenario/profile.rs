@@ -27,6 +27,10 @@ pub enum Profile {
     Transfers,
     /// Several losses of committed records. Some seeds have a tier, compaction, transactions or queues.
     Losses,
+    /// Brokers lack file descriptors, and have compaction and transactions. Some seeds have a tier.
+    Descriptors,
+    /// Wall clocks that are wrong by 400 days, across restarts. Some seeds have a tier.
+    Clocks,
     /// A tier, compaction, transactions, queues and racks at once. Some seeds also have disasters or a mirror.
     Mixed,
 }
@@ -47,7 +51,9 @@ impl Profile {
     pub(in crate::cluster) fn has_tier(self, seed: u64) -> bool {
         match self {
             Profile::Replication => false,
-            Profile::Compaction
+            Profile::Clocks
+            | Profile::Compaction
+            | Profile::Descriptors
             | Profile::Losses
             | Profile::Mirrors
             | Profile::Queues

@@ -34,7 +34,7 @@ fn standalone() -> Vec<Unit> {
         with_programs("single-broker/flights", 3)
             .needs(&[Flights])
             .tests(suite.take("flights::")),
-        with_programs("single-broker/open-files", 5)
+        with_programs("single-broker/open-files", 8)
             .tools("prlimit")
             .tests(suite.take("open_files::").threads(1)),
         with_programs("single-broker/cgroup-v2", 5)
