@@ -32,6 +32,8 @@ pub trait CompactorHost {
     fn start_pass(&mut self, key: PartitionKey, request: PassRequest, now: Now) -> Option<Pass>;
     /// Queues an input for the replica.
     fn send(&mut self, key: PartitionKey, input: Input);
+    /// Whether the wall clock is too unreliable to tell the age of a record.
+    fn is_wall_clock_suspect(&self) -> bool;
     /// Returns a number that no client can predict.
     fn secret(&mut self) -> u128;
 }
@@ -147,8 +149,10 @@ impl Compactor {
             let Some(config) = published.compaction.config else {
                 continue;
             };
+            let is_age_unknown = config.lag_ms_min > 0 && host.is_wall_clock_suspect();
             // While the tier holds the permit, the pass waits for the next round.
             if !self.failed.contains_key(&key)
+                && !is_age_unknown
                 && let Some(limit) = self.due_limit(key, config, &published, now)
                 && let Some(permit) = self.budget.try_acquire()
                 && let request = self.request(limit, &permit, host.secret())

@@ -367,9 +367,13 @@ pub const TRANSFER_BACKOFF_MS_MIN: u64 = 2 * TRANSFER_TIMEOUT_MS;
 pub const TRANSFER_BACKOFF_MS_MAX: u64 = 64_000;
 /// Failed transfers are forgotten this long after the end of their backoff.
 pub const TRANSFER_RECOVERY_MS: u64 = 5_000;
-/// Interval at which used transfer objects are listed and deleted. At this interval, the listings
-/// cost 1% as much as the PUTs.
+/// Interval at which used transfer objects are deleted.
 pub const TRANSFER_SWEEP_INTERVAL_MS: u64 = 10_000;
+/// The number of those intervals between listings for orphaned transfer objects, while no broker
+/// starts or stops: an hour.
+pub const TRANSFER_LISTING_SWEEPS: u32 = 360;
+/// The backoff after failed listings doubles up to this number of those intervals: five minutes.
+pub const TRANSFER_LISTING_BACKOFF_SWEEPS_MAX: u32 = 30;
 
 /// Maximum size of the records after which a follower syncs before it fetches again. A leader that
 /// sends more probably has further records waiting.
@@ -390,12 +394,13 @@ pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
 /// of the disk's reserve, clamped between this and [`TRUNCATION_SPACE_BYTES_MAX`].
 pub const TRUNCATION_SPACE_BYTES_MIN: u64 = 32 << 10;
 pub const TRUNCATION_SPACE_BYTES_MAX: u64 = 4 << 20;
-/// The wall clock is distrusted if it moves further than this relative to the monotonic clock.
+/// The wall clock is distrusted if it moves further than this relative to the monotonic clock, or is
+/// further behind the last known time.
 pub const CLOCK_JUMP_MAX_MS: u64 = 600_000;
-/// A single broker that was down for longer than this does not trust its wall clock immediately.
+/// A broker distrusts its wall clock if it starts later than this after the last known time.
 pub const CLOCK_DOWNTIME_MAX_MS: u64 = 24 * 3_600_000;
-/// Time for which time-based retention is paused after a clock jump or a long downtime, so that an
-/// operator can check the clock.
+/// Below feature level 14, no command ends a suspicion of the wall clock. It then lasts for this
+/// long, so that an operator can check the clock.
 pub const CLOCK_ANOMALY_PAUSE_MS: u64 = 3_600_000;
 /// Number of topic deletions that a broker confirms at a time: one group commit of the metadata.
 pub const DELETIONS_CONFIRMED_AT_ONCE_MAX: usize = 128;

@@ -8,6 +8,7 @@ use headwater_core::group::{
 };
 use headwater_core::groups_topic::{Coordinator, GroupConfig, Input, Output, Replay};
 use headwater_core::ids::TopicId;
+use headwater_core::metadata::ClockRepair;
 use headwater_core::names::{GroupKey, TopicName};
 use headwater_core::step::{StepContext, Ticket};
 use headwater_log::Now;
@@ -25,6 +26,7 @@ const CONTEXT: StepContext = StepContext {
     },
     storage_full: false,
     wall_clock_suspect: false,
+    clock_repair: ClockRepair::NONE,
     lease_expired: false,
     within_lease_grace_period: false,
 };

@@ -113,6 +113,24 @@ impl AppendTimes {
         self.latest_ms
     }
 
+    /// Returns the highest time that is held, including that of the last marker.
+    pub(crate) fn highest(&self) -> Option<i64> {
+        self.latest_ms.max(self.markers.last().map(|mark| mark.ms))
+    }
+
+    /// Replaces every time after `now_ms` by `now_ms`. Returns the write that stores the result.
+    pub(crate) fn cap(&mut self, now_ms: i64) -> MarkerWrite {
+        for markers in [&mut self.markers, &mut self.recent] {
+            for mark in Arc::make_mut(markers) {
+                mark.ms = mark.ms.min(now_ms);
+            }
+        }
+        // A clock that was ahead may also have kept later appends from adding markers, so the
+        // current time is the only upper bound that is left.
+        self.latest_ms = Some(now_ms);
+        self.rewrite()
+    }
+
     /// Records an append at `offset`. Returns the append time, which is never earlier than the last
     /// marker. If a marker was added, also returns the file write that stores it.
     ///

@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use crate::ProducerShare;
 use crate::compact::CompactionConfig;
-use crate::limits::{COMPACTION_ROLL_MS_MIN, RETENTION_ROLL_MS_MIN};
+use crate::limits::{COMPACTION_ROLL_MS_MIN, FUTURE_TOLERANCE_MS, RETENTION_ROLL_MS_MIN};
 
 /// Identifies a partition permanently: topic ids are never reused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -32,6 +32,11 @@ impl Now {
         };
         let retention_ms = i64::try_from(retention_ms).unwrap_or(i64::MAX);
         latest_ms.saturating_add(retention_ms) <= self.wall_ms
+    }
+
+    /// Returns whether a stored time is so far ahead that its clock or this one must be wrong.
+    pub fn is_future(self, time_ms: i64) -> bool {
+        time_ms > self.wall_ms.saturating_add(FUTURE_TOLERANCE_MS)
     }
 }
 

@@ -145,3 +145,7 @@ pub(crate) const LAST_MARKER_BYTES: usize = 100;
 /// compaction can leave 16 consecutive fillers (batches without records), so this covers a few
 /// producers.
 pub const SKIPPED_BATCHES_MAX: usize = 64;
+
+/// The brokers' clocks differ a little. A stored time counts as wrong only if it lies further in the
+/// future than this.
+pub(crate) const FUTURE_TOLERANCE_MS: i64 = 600_000;

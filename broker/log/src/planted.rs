@@ -299,6 +299,10 @@ pub enum Bug {
     DeletionUnrecorded,
     /// A transaction commits although a partition or a group that it wrote to has lost records.
     CommitIgnoresLoss,
+    /// A starting broker does not compare its wall clock with the last known time.
+    ClockTrustedAtStart,
+    /// Times that a wrong clock has stored stay in the future.
+    FutureDatesKept,
 }
 
 #[cfg(feature = "planted")]

@@ -73,6 +73,19 @@ impl Log {
         now.is_expired(latest_ms, age_ms)
     }
 
+    /// Returns the latest time at which this log has dated an append.
+    pub fn latest_append_ms(&self) -> Option<i64> {
+        self.append_times.highest()
+    }
+
+    /// Dates the records at `now_ms` that a wrong clock has dated later. An append is never dated
+    /// before an earlier one, so one such date would otherwise stop retention until it is reached.
+    pub fn cap_append_times(&mut self, now_ms: i64) {
+        self.invalidate_state_file();
+        let write = self.append_times.cap(now_ms);
+        self.write_append_marker(write);
+    }
+
     /// Advances the log start (never back, never past `end`), and the local start too if it is
     /// lower. Durable once the returned job has run; `reclaim` then unlinks the segments entirely
     /// below it.

@@ -84,6 +84,10 @@ impl CompactorHost for Driver {
         self.registry.shard_of(key).send(Message::Input(key, input));
     }
 
+    fn is_wall_clock_suspect(&self) -> bool {
+        self.clock.is_suspect()
+    }
+
     fn secret(&mut self) -> u128 {
         rand::random()
     }

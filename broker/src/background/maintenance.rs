@@ -102,6 +102,7 @@ impl Maintenance {
             broker,
             epoch,
             incarnation,
+            time_ms: self.clock.time_to_report(),
         });
         let confirmed = match self.metadata.propose(command).await {
             Ok(_) => {
@@ -122,7 +123,7 @@ impl Maintenance {
         update: impl FnOnce(&mut Identity, i64) -> Result<(), MetadataError> + Send + 'static,
     ) -> anyhow::Result<()> {
         let identity = self.identity.clone();
-        let wall_ms = self.clock.now().wall_ms;
+        let wall_ms = self.clock.trusted_wall_ms();
         let storage = self.storage.clone();
         let update = move || storage.update_identity(|| update(&mut identity.lock(), wall_ms));
         Ok(tokio::task::spawn_blocking(update).await??)

@@ -39,6 +39,8 @@ pub struct LogState {
     pub sealed: Vec<SealedSegment>,
     /// Bytes of the segments after those in `sealed`.
     pub active_bytes: u64,
+    /// An upper bound on the append time of all records, if the local log knows one.
+    pub latest_append_ms: Option<i64>,
 }
 
 /// The effective tiering settings, from the topic and the broker.
@@ -460,6 +462,7 @@ impl Partition {
             local_start: log.local_start,
             sealed: log.sealed.clone(),
             active_bytes: log.active_bytes,
+            latest_append_ms: log.latest_append_ms,
             high_watermark: log.high_watermark,
             retention,
             now,

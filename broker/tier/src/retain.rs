@@ -33,6 +33,8 @@ pub struct RetainJob {
     pub sealed: Vec<SealedSegment>,
     /// Bytes of the segments after those in `sealed`.
     pub active_bytes: u64,
+    /// An upper bound on the append time of all records, if the local log knows one.
+    pub latest_append_ms: Option<i64>,
     /// The high watermark. Nothing above it is deleted.
     pub high_watermark: Offset,
     pub retention: Retention,
@@ -111,6 +113,7 @@ impl Tier {
         let local = job.local_units(counted_end);
         let mut remaining: Vec<RetentionUnit> = tiered.into_iter().chain(local).collect();
         remaining.retain(|unit| unit.end > job.log_start);
+        redate_future_units(&mut remaining, job.latest_append_ms, job.now);
         let total_bytes =
             remaining.iter().map(|unit| unit.bytes).sum::<u64>() + job.active_bytes(tier_end);
         let (mut start, remaining_bytes) = deletable_prefix(&remaining, total_bytes, job);
@@ -121,7 +124,7 @@ impl Tier {
             .find(|page| page.start <= from && from < page.end);
         if let Some(page) = page {
             let entries = self.page(job.key, page).await?;
-            let units: Vec<RetentionUnit> = entries
+            let mut units: Vec<RetentionUnit> = entries
                 .iter()
                 .filter(|entry| entry.end > from)
                 .map(|entry| RetentionUnit {
@@ -130,6 +133,9 @@ impl Tier {
                     latest_append_ms: entry.latest_append_ms,
                 })
                 .collect();
+            let whole_page = remaining.iter().find(|unit| unit.end == page.end);
+            let page_ms = whole_page.and_then(|unit| unit.latest_append_ms);
+            redate_future_units(&mut units, page_ms, job.now);
             // The page was counted in full, so subtract its already deleted entries.
             let deleted = entries.iter().filter(|entry| entry.end <= from);
             let deleted_bytes: u64 = deleted.map(Entry::counted_bytes).sum();
@@ -138,6 +144,18 @@ impl Tier {
             start = deletable_prefix(&units, remaining_bytes, job).0.or(start);
         }
         Ok(start)
+    }
+}
+
+/// Gives each unit that a wrong clock has dated in the future the time of the unit after it, which is
+/// an upper bound. The last one gets `later_ms`. Objects are immutable, so such a date would
+/// otherwise stop retention until it is reached.
+fn redate_future_units(units: &mut [RetentionUnit], mut later_ms: Option<i64>, now: Now) {
+    for unit in units.iter_mut().rev() {
+        if unit.latest_append_ms.is_some_and(|ms| now.is_future(ms)) {
+            unit.latest_append_ms = later_ms.or(unit.latest_append_ms);
+        }
+        later_ms = unit.latest_append_ms.or(later_ms);
     }
 }
 

@@ -1,6 +1,8 @@
 //! Findings about past events, such as a loss of records. A cluster at feature level 14 keeps them
 //! until they are cleared.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use headwater_proto::v1;
 
 use super::Admin;
@@ -18,9 +20,11 @@ pub struct RecordedFindings {
     pub revision: i64,
     /// The number of findings that were not selected, because they have a later event.
     pub newer_count: i64,
+    /// Whether the cluster still has findings about its clocks. See [`Admin::clock_findings`].
+    pub is_clock_suspect: bool,
 }
 
-/// The events with one reason in one partition, since the finding was last cleared.
+/// The events with one reason in one partition or broker, since the finding was last cleared.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RecordedFinding {
@@ -41,6 +45,8 @@ pub struct RecordedFinding {
     pub first_time_ms: i64,
     /// The time at which the last event was recorded, in Unix milliseconds.
     pub last_time_ms: i64,
+    /// Set for a finding about a broker's clock, which has no topic, partition or offsets.
+    pub broker_id: Option<u32>,
 }
 
 impl Admin {
@@ -51,8 +57,13 @@ impl Admin {
         topic: Option<&str>,
         revision: Option<i64>,
     ) -> Result<RecordedFindings, Error> {
-        self.select_findings(topic, revision.unwrap_or(0), true)
-            .await
+        self.select_findings(v1::ClearFindingsRequest {
+            revision: revision.unwrap_or(0),
+            topic: topic.unwrap_or_default().to_owned(),
+            validate_only: true,
+            ..v1::ClearFindingsRequest::default()
+        })
+        .await
     }
 
     /// Clears the findings about past events, of one topic or of all, and returns them.
@@ -64,20 +75,47 @@ impl Admin {
         topic: Option<&str>,
         revision: i64,
     ) -> Result<RecordedFindings, Error> {
-        self.select_findings(topic, revision, false).await
+        self.select_findings(v1::ClearFindingsRequest {
+            revision,
+            topic: topic.unwrap_or_default().to_owned(),
+            ..v1::ClearFindingsRequest::default()
+        })
+        .await
+    }
+
+    /// Lists the findings about the brokers' clocks. With a `revision`, it selects the findings that
+    /// [`Admin::clear_clock_findings`] would clear.
+    pub async fn clock_findings(&self, revision: Option<i64>) -> Result<RecordedFindings, Error> {
+        self.select_findings(v1::ClearFindingsRequest {
+            revision: revision.unwrap_or(0),
+            validate_only: true,
+            clock: true,
+            ..v1::ClearFindingsRequest::default()
+        })
+        .await
+    }
+
+    /// Confirms that the brokers' clocks are right, and returns the cleared findings. Everything
+    /// older than its retention then expires.
+    ///
+    /// Pass the `revision` of an earlier [`Admin::clock_findings`]. Fails if the responding broker's
+    /// clock differs from this machine's by more than 10 minutes.
+    pub async fn clear_clock_findings(&self, revision: i64) -> Result<RecordedFindings, Error> {
+        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+        self.select_findings(v1::ClearFindingsRequest {
+            revision,
+            clock: true,
+            caller_time_ms: since_epoch.unwrap_or_default().as_millis() as i64,
+            ..v1::ClearFindingsRequest::default()
+        })
+        .await
     }
 
     async fn select_findings(
         &self,
-        topic: Option<&str>,
-        revision: i64,
-        validate_only: bool,
+        request: v1::ClearFindingsRequest,
     ) -> Result<RecordedFindings, Error> {
-        let request = self.transport().unary_request(v1::ClearFindingsRequest {
-            revision,
-            topic: topic.unwrap_or_default().to_owned(),
-            validate_only,
-        });
+        let request = self.transport().unary_request(request);
         let mut service = self.transport().cluster_service();
         let response = self.unwrap_response(service.clear_findings(request).await)?;
         Ok(RecordedFindings {
@@ -85,6 +123,7 @@ impl Admin {
             selected_count: response.selected_count,
             revision: response.revision,
             newer_count: response.newer_count,
+            is_clock_suspect: response.clock_suspect,
         })
     }
 }
@@ -99,5 +138,6 @@ fn from_wire(finding: v1::RecordedFinding) -> RecordedFinding {
         event_count: finding.event_count,
         first_time_ms: finding.first_time_ms,
         last_time_ms: finding.last_time_ms,
+        broker_id: finding.broker_id.map(|id| id as u32),
     }
 }

@@ -4,6 +4,7 @@
 mod brokers;
 mod cleanup;
 mod clients;
+mod clocks;
 mod disks;
 mod losses;
 mod mirrors;

@@ -415,6 +415,20 @@ pub struct ListBrokersResponse {
     /// The brokers, ordered by id.
     #[prost(message, repeated, tag = "1")]
     pub brokers: ::prost::alloc::vec::Vec<Broker>,
+    /// Their node names, ordered by id. Empty if the caller may not describe the cluster, or if an older
+    /// broker responded.
+    #[prost(message, repeated, tag = "2")]
+    pub names: ::prost::alloc::vec::Vec<BrokerName>,
+}
+/// The name under which logs and findings show a broker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BrokerName {
+    /// The broker id.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// The broker's setting `node_name`. On Kubernetes, that is the name of its pod.
+    #[prost(string, tag = "2")]
+    pub node_name: ::prost::alloc::string::String,
 }
 /// A broker of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -896,6 +910,14 @@ pub struct ClearFindingsRequest {
     /// Lists the selected findings, and changes nothing.
     #[prost(bool, tag = "3")]
     pub validate_only: bool,
+    /// Selects `CLOCK_SUSPECT` instead of the partitions' findings. Clearing it confirms that the
+    /// brokers' clocks are right, and everything older than its retention then expires.
+    #[prost(bool, tag = "4")]
+    pub clock: bool,
+    /// The caller's current time, in Unix milliseconds. Required to clear with `clock`, which fails if
+    /// the responding broker's clock differs by more than 10 minutes.
+    #[prost(int64, tag = "5")]
+    pub caller_time_ms: i64,
 }
 /// Response for `ClearFindings`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -912,8 +934,11 @@ pub struct ClearFindingsResponse {
     /// The number of findings that stay because they have an event after the request's `revision`.
     #[prost(int64, tag = "4")]
     pub newer_count: i64,
+    /// Whether `CLOCK_SUSPECT` is still recorded.
+    #[prost(bool, tag = "5")]
+    pub clock_suspect: bool,
 }
-/// The events with one reason in one partition, since the finding was last cleared.
+/// The events with one reason in one partition or broker, since the finding was last cleared.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RecordedFinding {
     /// As in `Finding`.
@@ -941,6 +966,9 @@ pub struct RecordedFinding {
     /// The time at which the last event was recorded, in Unix milliseconds.
     #[prost(int64, tag = "8")]
     pub last_time_ms: i64,
+    /// Set for a finding about a broker's clock, which has no topic, partition or offsets.
+    #[prost(int32, optional, tag = "9")]
+    pub broker_id: ::core::option::Option<i32>,
 }
 /// Request for `UpgradeCluster`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

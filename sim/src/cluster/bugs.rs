@@ -4,7 +4,7 @@
 use headwater_log::planted::Bug;
 
 use super::Profile::{
-    self, Compaction, Disasters, Losses, Mirrors, Queues, Replication, Tier, Transactions,
+    self, Clocks, Compaction, Disasters, Losses, Mirrors, Queues, Replication, Tier, Transactions,
     Transfers,
 };
 
@@ -114,6 +114,8 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::FollowerIgnoresLoss, Losses, 1),
     (Bug::CommitIgnoresLoss, Losses, 10),
     (Bug::DeletionUnrecorded, Losses, 585_032_522_145),
+    (Bug::ClockTrustedAtStart, Clocks, 1),
+    (Bug::FutureDatesKept, Clocks, 1),
 ];
 
 /// The bugs that few or no seeds reach, so that a test or the model checker must find them. They

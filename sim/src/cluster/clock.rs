@@ -3,6 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{ClockRepair, Command, Image};
 use headwater_core::node::AnomalyDetector;
 use headwater_log::Now;
 
@@ -48,8 +50,30 @@ impl Clock {
         }
     }
 
+    /// See [`AnomalyDetector::observe`].
+    pub(super) fn observe(&self, image: &Image, broker: BrokerId) -> Option<Command> {
+        self.detector
+            .borrow_mut()
+            .observe(image, broker, self.now())
+    }
+
+    /// See [`AnomalyDetector::is_suspect`].
     pub(super) fn is_suspect(&self) -> bool {
-        self.detector.borrow_mut().check(self.now()).is_some()
+        self.detector.borrow_mut().is_suspect(self.now())
+    }
+
+    pub(super) fn repair(&self) -> ClockRepair {
+        self.detector.borrow_mut().repair()
+    }
+
+    /// See [`AnomalyDetector::trusted_wall_ms`].
+    pub(super) fn trusted_wall_ms(&self) -> i64 {
+        self.detector.borrow_mut().trusted_wall_ms(self.now())
+    }
+
+    /// See [`AnomalyDetector::time_to_report`].
+    pub(super) fn time_to_report(&self) -> Option<i64> {
+        self.detector.borrow_mut().time_to_report(self.now())
     }
 
     /// Converts a monotonic time of this process to the simulation's time, rounding down.

@@ -167,6 +167,7 @@ impl Simulation {
             }
             Fault::Kill | Fault::Pause if process.is_none() => return false,
             Fault::LinkCut if others.is_empty() => return false,
+            Fault::ClockJump if self.scenario.has_wrong_clocks => return false,
             Fault::ClockJump => {
                 let offset_ms = self.rng.below(3_000_000) as i64 - 1_500_000;
                 machine.clock.wall_offset_ms.set(offset_ms);

@@ -443,6 +443,16 @@ pub struct EpochStart {
     #[prost(uint64, tag = "2")]
     pub start: u64,
 }
+/// A reading of a wall clock that is far from the expected time.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClockEvent {
+    #[prost(enumeration = "ClockAnomaly", tag = "1")]
+    pub anomaly: i32,
+    #[prost(int64, tag = "2")]
+    pub time_ms: i64,
+    #[prost(int64, tag = "3")]
+    pub expected_ms: i64,
+}
 /// A broker's role as set by an administrator. It survives restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -514,6 +524,43 @@ impl Impairment {
         }
     }
 }
+/// The way in which a `ClockEvent` was detected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ClockAnomaly {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// The broker started more than a day after the last known time.
+    LongDowntime = 1,
+    /// The wall clock moved relative to the monotonic clock.
+    Jump = 2,
+    /// The wall clock contradicts the last known time.
+    Mismatch = 3,
+}
+impl ClockAnomaly {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "CLOCK_ANOMALY_UNSPECIFIED",
+            Self::LongDowntime => "CLOCK_ANOMALY_LONG_DOWNTIME",
+            Self::Jump => "CLOCK_ANOMALY_JUMP",
+            Self::Mismatch => "CLOCK_ANOMALY_MISMATCH",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "CLOCK_ANOMALY_UNSPECIFIED" => Some(Self::Unspecified),
+            "CLOCK_ANOMALY_LONG_DOWNTIME" => Some(Self::LongDowntime),
+            "CLOCK_ANOMALY_JUMP" => Some(Self::Jump),
+            "CLOCK_ANOMALY_MISMATCH" => Some(Self::Mismatch),
+            _ => None,
+        }
+    }
+}
 /// One change of the metadata, accepted or rejected as a whole.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Command {
@@ -522,7 +569,7 @@ pub struct Command {
     pub feature_level: u32,
     #[prost(
         oneof = "command::Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43"
     )]
     pub body: ::core::option::Option<command::Body>,
 }
@@ -637,6 +684,12 @@ pub mod command {
         /// Level 14.
         #[prost(message, tag = "41")]
         ClearFindings(super::ClearFindings),
+        /// Level 14.
+        #[prost(message, tag = "42")]
+        ReportClock(super::ReportClock),
+        /// Level 14.
+        #[prost(message, tag = "43")]
+        ConfirmClocks(super::ConfirmClocks),
     }
 }
 /// A broker, regardless of its registration.
@@ -701,6 +754,9 @@ pub struct ConfirmIncarnation {
     pub epoch: u64,
     #[prost(bytes = "vec", tag = "3")]
     pub incarnation: ::prost::alloc::vec::Vec<u8>,
+    /// The broker's wall clock. Absent if the broker distrusts it. Level 14.
+    #[prost(int64, optional, tag = "4")]
+    pub time_ms: ::core::option::Option<i64>,
 }
 /// The replicas of one partition, the preferred leader first.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1114,6 +1170,24 @@ pub struct ClearFindings {
     #[prost(bytes = "vec", optional, tag = "2")]
     pub topic: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
+/// Records that a broker's wall clock may be wrong. Level 14.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReportClock {
+    #[prost(uint32, tag = "1")]
+    pub broker: u32,
+    #[prost(message, optional, tag = "2")]
+    pub event: ::core::option::Option<ClockEvent>,
+}
+/// Removes the findings about wall clocks. Level 14.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConfirmClocks {
+    /// The command has no effect if a finding has a later event.
+    #[prost(uint64, tag = "1")]
+    pub revision: u64,
+    /// The time that an administrator has confirmed.
+    #[prost(int64, tag = "2")]
+    pub time_ms: i64,
+}
 /// The writes that a broker's disk may have lost since its last registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -1267,6 +1341,9 @@ pub struct Image {
     /// Level 14.
     #[prost(message, repeated, tag = "23")]
     pub findings: ::prost::alloc::vec::Vec<RecordedFinding>,
+    /// Absent until a broker has reported its time or an event. Level 14.
+    #[prost(message, optional, tag = "24")]
+    pub clock: ::core::option::Option<ClockState>,
 }
 /// The events of one kind in one partition that an administrator has not cleared. Level 14.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1298,6 +1375,43 @@ pub struct FindingKey {
     pub partition: u32,
     #[prost(enumeration = "EventKind", tag = "3")]
     pub kind: i32,
+}
+/// The cluster's knowledge of its brokers' wall clocks. Times are Unix milliseconds. Level 14.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClockState {
+    /// The latest time that a broker with a trusted clock has reported since the last confirmation.
+    #[prost(int64, optional, tag = "1")]
+    pub time_ms: ::core::option::Option<i64>,
+    /// At most one for each broker, ordered by broker.
+    #[prost(message, repeated, tag = "2")]
+    pub findings: ::prost::alloc::vec::Vec<ClockFinding>,
+    /// The image's revision at the last event.
+    #[prost(uint64, tag = "3")]
+    pub event_revision: u64,
+    /// The largest error among the events of `findings`.
+    #[prost(uint64, tag = "4")]
+    pub pending_error_ms: u64,
+    /// The image's revision at the last confirmation.
+    #[prost(uint64, tag = "5")]
+    pub confirmed_revision: u64,
+    /// The time of the last confirmation that had a pending error.
+    #[prost(int64, tag = "6")]
+    pub corrected_ms: i64,
+    /// Stored times from before `corrected_ms` may be too early by this much.
+    #[prost(uint64, tag = "7")]
+    pub corrected_error_ms: u64,
+}
+/// The events of one broker's clock that an administrator has not cleared.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClockFinding {
+    #[prost(uint32, tag = "1")]
+    pub broker: u32,
+    #[prost(message, optional, tag = "2")]
+    pub last: ::core::option::Option<ClockEvent>,
+    #[prost(uint64, tag = "3")]
+    pub event_count: u64,
+    #[prost(int64, tag = "4")]
+    pub first_time_ms: i64,
 }
 /// The settings that a group overrides.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1775,6 +1889,7 @@ pub enum Effect {
     MirrorChanged = 21,
     OffsetsReserved = 22,
     FindingsCleared = 23,
+    ClockReported = 24,
 }
 impl Effect {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1807,6 +1922,7 @@ impl Effect {
             Self::MirrorChanged => "EFFECT_MIRROR_CHANGED",
             Self::OffsetsReserved => "EFFECT_OFFSETS_RESERVED",
             Self::FindingsCleared => "EFFECT_FINDINGS_CLEARED",
+            Self::ClockReported => "EFFECT_CLOCK_REPORTED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1836,6 +1952,7 @@ impl Effect {
             "EFFECT_MIRROR_CHANGED" => Some(Self::MirrorChanged),
             "EFFECT_OFFSETS_RESERVED" => Some(Self::OffsetsReserved),
             "EFFECT_FINDINGS_CLEARED" => Some(Self::FindingsCleared),
+            "EFFECT_CLOCK_REPORTED" => Some(Self::ClockReported),
             _ => None,
         }
     }

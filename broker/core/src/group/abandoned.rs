@@ -68,17 +68,18 @@ impl GroupCoordinator<'_> {
             .topics
             .iter()
             .filter(|(id, _)| topology.name(**id).is_some());
+        let expiry_time = self.context.expiry_time(retention_ms);
         let changes = existing.filter_map(|(&topic, state)| {
             match (used.contains(&topic), state.abandoned_since_ms) {
                 (true, None) => None,
                 (true, Some(_)) => Some(Change::topic(topic, state.initial_partitions)),
-                (false, None) => Some(Change::TopicAbandoned {
+                (false, Some(since_ms)) if !self.context.must_redate(since_ms) => expiry_time
+                    .is_expired(Some(since_ms), Some(retention_ms))
+                    .then_some(Change::TopicRemoved(topic)),
+                (false, _) => Some(Change::TopicAbandoned {
                     topic,
                     since_ms: now.wall_ms,
                 }),
-                (false, Some(since_ms)) => (since_ms.saturating_add_unsigned(retention_ms)
-                    <= now.wall_ms)
-                    .then_some(Change::TopicRemoved(topic)),
             }
         });
         for change in changes.collect::<Vec<_>>() {

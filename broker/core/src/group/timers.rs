@@ -123,9 +123,11 @@ impl GroupCoordinator<'_> {
     }
 
     fn retention_left_ms(&self, since_ms: i64) -> u64 {
-        let elapsed_ms =
-            u64::try_from(self.context.now.wall_ms.saturating_sub(since_ms)).unwrap_or_default();
-        self.config.offsets_retention_ms.saturating_sub(elapsed_ms)
+        let retention_ms = self.config.offsets_retention_ms;
+        let wall_ms = self.context.now.wall_ms;
+        let delay_ms = self.context.clock_repair.delay_ms(retention_ms, wall_ms);
+        let elapsed_ms = u64::try_from(wall_ms.saturating_sub(since_ms)).unwrap_or_default();
+        retention_ms.saturating_sub(elapsed_ms.saturating_sub(delay_ms))
     }
 
     fn on_timer(&mut self, key: &GroupKey) {
@@ -137,7 +139,10 @@ impl GroupCoordinator<'_> {
         };
         if let Some(since_ms) = group.empty_since_ms {
             let is_in_use = self.state.pending.partitions(key).next().is_some();
-            if self.retention_left_ms(since_ms) == 0
+            if self.context.must_redate(since_ms) {
+                let now_ms = self.context.now.wall_ms;
+                self.write(key, Change::group(group.kind, group.epoch, Some(now_ms)));
+            } else if self.retention_left_ms(since_ms) == 0
                 && !self.context.wall_clock_suspect
                 && !self.state.topology.is_cleanup_paused
                 && !is_in_use

@@ -9,6 +9,7 @@ use headwater_record::{Batch, LeaderEpoch, Offset};
 use super::{Coordinator, GroupConfig, Input, Output, Replay};
 use crate::group::testing::{key, persistent_state, topology};
 use crate::group::{self, Rejection, Request, Response, Topology};
+use crate::metadata::ClockRepair;
 use crate::step::{StepContext, Ticket};
 use crate::transaction::Call;
 
@@ -48,6 +49,7 @@ impl Harness {
             },
             storage_full: false,
             wall_clock_suspect: false,
+            clock_repair: ClockRepair::NONE,
             lease_expired: false,
             within_lease_grace_period: false,
         };

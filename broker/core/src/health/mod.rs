@@ -1,5 +1,6 @@
 //! Health findings: problems, their causes and their remedies.
 
+mod clock;
 mod cluster;
 mod finding;
 mod reason;
@@ -9,6 +10,7 @@ mod report;
 mod security;
 mod summary;
 
+pub use clock::{recorded_clock_finding, unrecorded_clock_finding};
 pub use cluster::{ClusterView, cluster_findings};
 pub use finding::{Finding, Severity};
 pub use reason::FindingReason;

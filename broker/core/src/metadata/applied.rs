@@ -93,6 +93,8 @@ pub enum Applied {
     /// leader that reported missing committed records.
     OffsetsReserved,
     FindingsCleared,
+    /// An event of a broker's wall clock was recorded.
+    ClockReported,
 }
 
 /// The result of a broker's registration.

@@ -12,6 +12,7 @@ use crate::names::{ProducerName, TopicName};
 use crate::security::{ChangeSecurity, ClaimMapping, PrincipalChange, QuotaKind, SecurityChange};
 
 use super::bounds::ReserveOffsets;
+use super::clock::{ConfirmClocks, ReportClock};
 use super::election::ElectLeaders;
 use super::entities::{AdminState, TopicDefaults};
 use super::feature_level::{
@@ -188,6 +189,10 @@ pub enum Command {
     /// Removes the findings about past events, such as losses of records, that an administrator has
     /// seen. Idempotent.
     ClearFindings(ClearFindings),
+    /// Records that a broker's wall clock may be wrong, which stops all expiry by time. Idempotent.
+    ReportClock(ReportClock),
+    /// Removes the findings about wall clocks, so that data expires again. Idempotent.
+    ConfirmClocks(ConfirmClocks),
 }
 
 impl Command {
@@ -253,6 +258,8 @@ impl Command {
             | Command::ChangeMirror(_)
             | Command::SetReadOnly { .. } => RECOVERY_LEVEL,
             Command::ReserveOffsets(_) | Command::ClearFindings(_) => GAPS_LEVEL,
+            Command::ReportClock(_) | Command::ConfirmClocks(_) => GAPS_LEVEL,
+            Command::ConfirmIncarnation(confirm) if confirm.time_ms.is_some() => GAPS_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)
@@ -335,6 +342,8 @@ pub struct ConfirmIncarnation {
     pub broker: BrokerId,
     pub epoch: BrokerEpoch,
     pub incarnation: IncarnationId,
+    /// See [`crate::node::AnomalyDetector::time_to_report`].
+    pub time_ms: Option<i64>,
 }
 
 /// See [`Command::CreateTopic`].

@@ -5,6 +5,7 @@ mod assignments;
 mod bounds;
 mod brokers;
 mod cleanup;
+mod clock;
 mod compaction;
 mod diff;
 mod disruption;
@@ -40,6 +41,7 @@ use headwater_record::LeaderEpoch;
 pub use self::cleanup::CleanupPause;
 pub use self::diff::TopicChange;
 use super::applied::Applied;
+use super::clock::ClockState;
 use super::command::{Command, FormCluster};
 use super::entities::{
     Broker, Cluster, DeletedTopic, DisruptionToken, NamedProducer, Partition, Topic, TopicDefaults,
@@ -89,6 +91,7 @@ pub struct Image {
     pub(super) disruption_token: Option<DisruptionToken>,
     pub(super) security: Security,
     pub(super) cleanup_pause: Option<CleanupPause>,
+    pub(super) clock: ClockState,
     /// The user topics with a partition that is moving, has no leader, or has replicas that may
     /// have lost writes. Derived, so that frequent commands need not visit the other topics.
     pub(super) unsettled: SharedMap<TopicName, ()>,
@@ -122,6 +125,7 @@ impl Default for Image {
             disruption_token: None,
             security: Security::default(),
             cleanup_pause: None,
+            clock: ClockState::default(),
             unsettled: SharedMap::default(),
             entity_digest: Digest::default(),
             is_diverged: false,
@@ -197,6 +201,8 @@ impl Image {
             Command::SetReadOnly { id, is_read_only } => self.set_read_only(*id, *is_read_only)?,
             Command::ReserveOffsets(reserve) => self.reserve_offsets(reserve)?,
             Command::ClearFindings(clear) => self.clear_findings(*clear),
+            Command::ReportClock(report) => self.report_clock(*report),
+            Command::ConfirmClocks(confirm) => self.confirm_clocks(*confirm),
         };
         self.note_new_losses(&before);
         if applied.changes_image() {

@@ -7,6 +7,7 @@
 
 mod applied;
 mod bounds;
+mod clock;
 mod command;
 mod decision;
 mod defaults;
@@ -37,6 +38,9 @@ mod wire;
 
 pub use applied::{Applied, BrokerRegistration};
 pub use bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets, count_outside};
+pub use clock::{
+    ClockAnomaly, ClockEvent, ClockFinding, ClockRepair, ClockState, ConfirmClocks, ReportClock,
+};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
     FormCluster, InitNamedProducer, LostWrites, RegisterBroker, UpdateTopic,

@@ -5,6 +5,7 @@
 
 mod applied;
 mod bounds;
+mod clock;
 mod command;
 mod delta;
 mod digest;

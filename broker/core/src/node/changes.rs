@@ -356,6 +356,7 @@ mod tests {
             broker: OWN,
             epoch: image.broker(OWN).unwrap().epoch,
             incarnation: IncarnationId(Uuid::from_u128(5)),
+            time_ms: None,
         });
         assert_eq!(changes_after(&image, &alive), Changes::default());
     }

@@ -29,7 +29,7 @@ mod tests;
 pub mod transfer;
 
 pub use changes::Changes;
-pub use clock::{AnomalyDetector, ClockAnomaly};
+pub use clock::AnomalyDetector;
 pub use membership::{Standing, claim_registration, shutdown_command};
 pub use metadata::{
     Backend, ForwardOutcome, MetadataDriver, MetadataOutput, ProposalError, QuorumBootstrap,

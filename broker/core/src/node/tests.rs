@@ -90,6 +90,7 @@ fn a_single_broker_that_has_confirmed_an_incarnation_stays_registered_when_anoth
         broker,
         epoch,
         incarnation: incarnation(11),
+        time_ms: None,
     };
     local.propose(Command::ConfirmIncarnation(confirm)).unwrap();
     let bootstrap = QuorumBootstrap {

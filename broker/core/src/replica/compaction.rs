@@ -4,7 +4,6 @@
 //! sends the minimum back as the *tombstone removal offset*, below which tombstones may be removed
 //! (`docs/internals/design/compaction.md`).
 
-use headwater_log::Now;
 use headwater_log::compact::{CompactionConfig, Update};
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
@@ -42,28 +41,29 @@ impl LocalLog {
     }
 
     /// Computes the value for [`LocalLog::local_tombstone_removal_offset`].
-    fn local_tombstone_removal_offset_at(&self, now: Now) -> Offset {
-        let progress = self.log.compaction();
-        self.disk_compaction().map_or(Offset::ZERO, |config| {
-            progress.local_tombstone_removal_offset(now, config.delete_retention_ms)
-        })
+    fn local_tombstone_removal_offset_at(&self, context: &StepContext) -> Offset {
+        let Some(config) = self.disk_compaction() else {
+            return Offset::ZERO;
+        };
+        let (progress, retention_ms) = (self.log.compaction(), config.delete_retention_ms);
+        if context.wall_clock_suspect {
+            let offset = progress.local_tombstone_removal_offset(context.now, retention_ms);
+            return offset.min(self.local_tombstone_removal_offset);
+        }
+        progress.local_tombstone_removal_offset(context.expiry_time(retention_ms), retention_ms)
     }
 
     /// Runs at the end of every step.
     pub(super) fn update_local_tombstone_removal_offset(&mut self, context: &StepContext) {
-        let local_tombstone_removal_offset = self.local_tombstone_removal_offset_at(context.now);
-        if !context.wall_clock_suspect
-            || local_tombstone_removal_offset < self.local_tombstone_removal_offset
-        {
-            self.local_tombstone_removal_offset = local_tombstone_removal_offset;
-        }
+        self.local_tombstone_removal_offset = self.local_tombstone_removal_offset_at(context);
     }
 
     /// Whether a tick has work to do: the local tombstone removal offset has changed with time, or
     /// a segment that compaction replaced can be deleted.
-    pub(super) fn has_compaction_work(&self, now: Now) -> bool {
+    pub(super) fn has_compaction_work(&self, context: &StepContext) -> bool {
         self.config.log.compaction.is_some()
-            && (self.local_tombstone_removal_offset_at(now) != self.local_tombstone_removal_offset
+            && (self.local_tombstone_removal_offset_at(context)
+                != self.local_tombstone_removal_offset
                 || self.log.has_reclaimable_segment())
     }
 

@@ -388,10 +388,11 @@ impl Leader {
         context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
-        if local.failed || local.is_tiered() || context.wall_clock_suspect {
+        if local.failed || local.is_tiered() {
             return;
         }
-        let plan = local.log.retention_plan(context.now, local.high_watermark);
+        let now = context.expiry_time(local.log.config().retention_ms.unwrap_or_default());
+        let plan = local.log.retention_plan(now, local.high_watermark);
         if let Some(start) = plan {
             local.move_start(start, outputs);
         }

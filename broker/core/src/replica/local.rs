@@ -239,6 +239,10 @@ impl LocalLog {
 
     /// Runs segment rolling, background sync and local retention.
     pub(super) fn tick(&mut self, context: &StepContext, outputs: &mut Vec<Output>) {
+        let latest_ms = self.log.latest_append_ms();
+        if latest_ms.is_some_and(|ms| context.must_redate(ms)) {
+            self.log.cap_append_times(context.now.wall_ms);
+        }
         self.log.expire_producers(context.now);
         match self.log.roll_if_due(context.now) {
             Err(error) if !error.is_full() => return self.storage_failed(error, outputs),

@@ -415,8 +415,9 @@ impl Replica {
     }
 
     /// Whether a roll or compaction needs an [`Input::Tick`] now.
-    pub fn has_due_work(&self, now: Now) -> bool {
-        self.local.log.is_active_segment_too_old(now) || self.local.has_compaction_work(now)
+    pub fn has_due_work(&self, context: &StepContext) -> bool {
+        self.local.log.is_active_segment_too_old(context.now)
+            || self.local.has_compaction_work(context)
     }
 
     /// For a follower, how its log compares with the leader's.

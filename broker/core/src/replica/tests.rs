@@ -45,6 +45,7 @@ use uuid::Uuid;
 
 use super::*;
 use crate::ids::BrokerId;
+use crate::metadata::ClockRepair;
 use crate::metadata::{Durability, Reservation};
 use crate::step::Ticket;
 
@@ -138,15 +139,19 @@ impl Harness {
         }
     }
 
-    fn step(&mut self, inputs: impl IntoIterator<Item = Input>) -> Vec<Output> {
-        let context = StepContext {
+    fn context(&self) -> StepContext {
+        StepContext {
             now: self.now,
             storage_full: self.storage_full,
             wall_clock_suspect: self.wall_clock_suspect,
+            clock_repair: ClockRepair::NONE,
             lease_expired: self.lease_expired,
             within_lease_grace_period: self.within_lease_grace_period,
-        };
-        let outputs = self.replica.step(&context, inputs);
+        }
+    }
+
+    fn step(&mut self, inputs: impl IntoIterator<Item = Input>) -> Vec<Output> {
+        let outputs = self.replica.step(&self.context(), inputs);
         let publishes = |output: &Output| matches!(output, Output::Publish);
         assert!(
             !outputs.iter().skip(1).any(publishes),

@@ -194,22 +194,15 @@ impl LocalLog {
             }
         } else {
             LocalRetention {
-                // If the wall clock is unreliable, skip time-based retention. A retention of 0
-                // still applies, because it does not depend on the clock.
-                ms: self
-                    .config
-                    .local_retention_ms
-                    .filter(|ms| *ms == 0 || !context.wall_clock_suspect),
+                ms: self.config.local_retention_ms,
                 bytes: self.config.local_retention_bytes,
             }
         };
         let uploadable_end = self.uploadable_end();
         let tiered_end =
             planted::substitute(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
-        let Some(to) = self
-            .log
-            .plan_local_retention(context.now, tiered_end, retention)
-        else {
+        let now = context.expiry_time(retention.ms.unwrap_or_default());
+        let Some(to) = self.log.plan_local_retention(now, tiered_end, retention) else {
             return;
         };
         assert!(

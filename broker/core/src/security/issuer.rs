@@ -71,7 +71,9 @@ impl Issuer {
 
     /// Whether the keys should be confirmed again.
     pub fn is_refresh_due(&self, now_ms: i64) -> bool {
-        self.keys.is_empty() || now_ms.saturating_sub(self.keys_time_ms) >= ISSUER_KEYS_REFRESH_MS
+        // A time in the future comes from a wrong clock, and must not postpone the refresh.
+        let distance_ms = now_ms.saturating_sub(self.keys_time_ms).saturating_abs();
+        self.keys.is_empty() || distance_ms >= ISSUER_KEYS_REFRESH_MS
     }
 
     pub(super) fn set_keys(

@@ -40,7 +40,10 @@ impl Progress {
     pub fn local_tombstone_removal_offset(&self, now: Now, delete_retention_ms: u64) -> Offset {
         let retention_ms = planted::substitute(Bug::TombstoneAgeIgnored, delete_retention_ms, 0);
         let is_aged = |(_, ms): &&(Offset, i64)| now.is_expired(Some(*ms), Some(retention_ms));
-        let aged = self.passes.iter().take_while(is_aged).last();
+        // A pass that a wrong clock has dated in the future is older than the passes after it, so it
+        // must not hold them back.
+        let passes = self.passes.iter().filter(|(_, ms)| !now.is_future(*ms));
+        let aged = passes.take_while(is_aged).last();
         aged.map_or(self.tombstone_removal_offset, |(end, _)| *end)
             .min(self.first_unreadable.unwrap_or(Offset::MAX))
     }

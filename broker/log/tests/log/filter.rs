@@ -174,6 +174,22 @@ fn the_last_record_stays_although_its_batch_ends_with_a_gap() {
 }
 
 #[test]
+fn a_pass_that_is_dated_in_the_future_ages_with_the_next_one() {
+    let progress = Progress {
+        passes: vec![(at(3), 400 * 86_400_000), (at(7), 100)],
+        ..Progress::default()
+    };
+    assert_eq!(
+        progress.local_tombstone_removal_offset(time(109), 10),
+        at(0)
+    );
+    assert_eq!(
+        progress.local_tombstone_removal_offset(time(110), 10),
+        at(7)
+    );
+}
+
+#[test]
 fn an_unreadable_batch_keeps_all_later_tombstones_until_it_can_be_read() {
     let large = format!("b={} c=2", "x".repeat(SMALL.decoded_bytes_max));
     let mut log = log_of(&["a=1 c=1 a", &large, "b d=1 d=2"]);

@@ -215,6 +215,7 @@ impl DriverTask {
                 now,
                 storage_full: parts.storage.is_full_for_groups(),
                 wall_clock_suspect: parts.clock.is_suspect(),
+                clock_repair: parts.clock.repair(),
                 lease_expired: !parts.session.has_lease(now.monotonic_ms),
                 within_lease_grace_period: parts.session.is_within_grace(now.monotonic_ms),
             },

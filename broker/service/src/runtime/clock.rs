@@ -4,7 +4,9 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use headwater_core::node::{AnomalyDetector, ClockAnomaly};
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{ClockEvent, ClockRepair, Command, Image};
+use headwater_core::node::AnomalyDetector;
 use headwater_log::Now;
 use parking_lot::Mutex;
 use rustix::time::ClockId;
@@ -44,15 +46,33 @@ impl Clock {
         }
     }
 
-    /// Returns the anomaly that currently pauses time-based retention, if any.
-    pub fn anomaly(&self) -> Option<ClockAnomaly> {
-        let mut detector = self.detector.lock();
-        detector.check(self.now())
+    /// See [`AnomalyDetector::observe`].
+    pub fn observe(&self, image: &Image, broker: BrokerId) -> Option<Command> {
+        self.detector.lock().observe(image, broker, self.now())
     }
 
-    /// Whether time-based retention is currently paused.
+    /// See [`AnomalyDetector::is_suspect`].
     pub fn is_suspect(&self) -> bool {
-        self.anomaly().is_some()
+        self.detector.lock().is_suspect(self.now())
+    }
+
+    pub fn repair(&self) -> ClockRepair {
+        self.detector.lock().repair()
+    }
+
+    /// See [`AnomalyDetector::trusted_wall_ms`].
+    pub fn trusted_wall_ms(&self) -> i64 {
+        self.detector.lock().trusted_wall_ms(self.now())
+    }
+
+    /// See [`AnomalyDetector::time_to_report`].
+    pub fn time_to_report(&self) -> Option<i64> {
+        self.detector.lock().time_to_report(self.now())
+    }
+
+    /// See [`AnomalyDetector::unrecorded_event`].
+    pub fn unrecorded_event(&self) -> Option<ClockEvent> {
+        self.detector.lock().unrecorded_event(self.now())
     }
 }
 

@@ -19,7 +19,7 @@ use super::registration::{ClusterMembership, RetiredError, registration};
 use crate::config::Settings;
 use crate::metadata::{MetadataHandle, PendingReconciler, QuorumJoinConfig};
 use crate::peer::{Peers, quorum_transport};
-use crate::runtime::clock::{Clock, wall_ms};
+use crate::runtime::clock::Clock;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason, Findings};
 use crate::runtime::limits::QUORUM_RECONNECT_BACKOFF;
@@ -137,7 +137,8 @@ pub(super) fn open(
     incarnation: IncarnationId,
 ) -> anyhow::Result<(Metadata, RegisterBroker)> {
     let cluster = (cluster_membership.cluster, cluster_membership.joined);
-    let opened = match open_metadata(disk, identity, cluster, incarnation, wall_ms()) {
+    let wall_ms = clock.trusted_wall_ms();
+    let opened = match open_metadata(disk, identity, cluster, incarnation, wall_ms) {
         Err(error @ StartupError::Retired(_)) => return Err(RetiredError(error.to_string()).into()),
         opened => opened?,
     };

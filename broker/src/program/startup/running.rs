@@ -240,7 +240,7 @@ impl RunningBroker {
             bail!("the data directory has failed: {reason}");
         }
         result.context("closing the log; the next start recovers it")?;
-        let wall_ms = clock.now().wall_ms;
+        let wall_ms = clock.trusted_wall_ms();
         tokio::task::spawn_blocking(move || identity.lock().mark_clean(wall_ms)).await??;
         tracing::info!(elapsed_ms = started.elapsed().as_millis() as u64, "stopped");
         Ok(())

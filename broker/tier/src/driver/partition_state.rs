@@ -78,6 +78,11 @@ pub(super) fn log_state(view: &TierView) -> LogState {
         high_watermark: view.upload_limit,
         sealed: view.sealed.clone(),
         active_bytes: view.remaining_bytes,
+        // A log that was closed without knowing a time reports the lowest value.
+        latest_append_ms: view
+            .view
+            .latest_append_ms(view.end)
+            .filter(|ms| *ms > i64::MIN),
     }
 }
 

@@ -128,11 +128,15 @@ impl Driver {
         let settings = &self.parts.settings;
         let effective = image.effective_config(topic, &settings.defaults);
         let (ms, bytes) = topic.retention_limits(&effective);
+        let (repair, wall_ms) = (image.clock().repair(), self.parts.host.now().wall_ms);
+        let ms = ms.map(|ms| ms.saturating_add(repair.delay_ms(ms, wall_ms)));
         Policy {
             tiering: effective.tiering,
             retention: Retention { ms, bytes },
             compaction: self.compaction_policy(image, topic, &effective),
-            wall_clock_suspect: self.parts.host.is_wall_clock_suspect(),
+            // The host may already have seen a confirmation whose delay `image` still lacks.
+            wall_clock_suspect: self.parts.host.is_wall_clock_suspect()
+                || image.clock().is_suspect(),
             is_cleanup_paused: image.is_cleanup_paused(),
             retain_interval_ms: settings.retention_check_interval_ms,
             trim_interval_ms: TRIM_INTERVAL_MS

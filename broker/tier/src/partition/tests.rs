@@ -51,6 +51,7 @@ fn log(log_start: u64, ranges: &[(u64, u64)]) -> LogState {
         high_watermark: at(1_000),
         sealed: ranges.iter().map(segment).collect(),
         active_bytes: 10,
+        latest_append_ms: None,
     }
 }
 

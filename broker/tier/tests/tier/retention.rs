@@ -35,6 +35,7 @@ impl Fixture {
             local_start: at(local_start),
             sealed: Vec::new(),
             active_bytes,
+            latest_append_ms: None,
             high_watermark: at(1_000),
             retention: Retention { ms, bytes },
             now: Now {
@@ -98,6 +99,24 @@ fn time_retention_deletes_whole_segments_also_within_a_page() {
                 "{page_entries} {wall_ms}"
             );
         }
+    }
+}
+
+#[test]
+fn a_segment_that_is_dated_in_the_future_expires_with_the_next_one() {
+    for page_entries in [2, 3, 1_000] {
+        let mut fixture = Fixture::with_pages_of(page_entries);
+        for base in (0..80).step_by(RECORDS_PER_SEGMENT as usize) {
+            let mut uploaded = fixture.upload(base);
+            if [10, 20].contains(&base) {
+                uploaded.entry.latest_append_ms = Some(400 * 86_400_000);
+            }
+            fixture.commit(vec![uploaded], 0);
+        }
+        // The other segments' append times in milliseconds equal their end offsets.
+        let start_at = |wall_ms| fixture.retain(0, Some(50), None, wall_ms);
+        assert_eq!(start_at(89), Some(at(10)), "{page_entries}");
+        assert_eq!(start_at(130), Some(at(80)), "{page_entries}");
     }
 }
 

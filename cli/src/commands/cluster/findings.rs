@@ -18,6 +18,9 @@ pub(crate) struct Args {
     /// Keep the findings with an event after this revision, which `cluster health` prints
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(i64).range(1..))]
     revision: Option<i64>,
+    /// Select CLOCK_SUSPECT: confirm that the brokers' clocks are right, so that old data expires
+    #[arg(long, conflicts_with = "topic")]
+    clock: bool,
     #[command(flatten)]
     confirm: ConfirmArgs,
     #[command(flatten)]
@@ -29,17 +32,33 @@ pub(super) async fn clear(args: Args, session: &Session) -> Outcome {
     let failed = |error: Error| Failure::from_client(action, &error);
     let (admin, target) = session.admin(action).await?;
     let topic = args.topic.map(|name| target.qualify_name(&name));
-    let listed = admin.recorded_findings(topic.as_deref(), args.revision);
-    let mut selected = listed.await.map_err(failed)?;
+    let listed = if args.clock {
+        admin.clock_findings(args.revision).await
+    } else {
+        admin
+            .recorded_findings(topic.as_deref(), args.revision)
+            .await
+    };
+    let mut selected = listed.map_err(failed)?;
     print(args.output.output, &FindingList::from(&selected))?;
     if selected.selected_count > 0 && !args.confirm.dry_run {
-        let question = format!("clear {}?", pluralize(selected.selected_count, "finding"));
+        let question = if args.clock {
+            "confirm the clocks, and delete everything older than its retention?".to_owned()
+        } else {
+            format!("clear {}?", pluralize(selected.selected_count, "finding"))
+        };
         session.ui.confirm(&question, args.confirm.yes)?;
         // A new event, such as another loss of records, may occur while the prompt waits. Pass the
         // metadata revision of the printed list, so that the broker keeps every finding with an
         // event that the user has not seen.
-        let cleared = admin.clear_findings(topic.as_deref(), selected.revision);
-        selected = cleared.await.map_err(failed)?;
+        let cleared = if args.clock {
+            admin.clear_clock_findings(selected.revision).await
+        } else {
+            admin
+                .clear_findings(topic.as_deref(), selected.revision)
+                .await
+        };
+        selected = cleared.map_err(failed)?;
         let count = pluralize(selected.selected_count, "finding");
         session.ui.note(format!("cleared {count}"));
     }
@@ -48,6 +67,11 @@ pub(super) async fn clear(args: Args, session: &Session) -> Outcome {
             "kept {} with a later event; see `headwater cluster health`",
             pluralize(selected.newer_count, "finding")
         ));
+    }
+    if selected.is_clock_suspect && !args.clock {
+        session
+            .ui
+            .warn("CLOCK_SUSPECT stays; check the brokers' clocks, then add --clock");
     }
     Ok(())
 }
@@ -70,6 +94,8 @@ struct FindingView {
     event_count: i64,
     first_time_ms: i64,
     last_time_ms: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    broker_id: Option<u32>,
 }
 
 impl From<&RecordedFindings> for FindingList {
@@ -83,6 +109,7 @@ impl From<&RecordedFindings> for FindingList {
             event_count: finding.event_count,
             first_time_ms: finding.first_time_ms,
             last_time_ms: finding.last_time_ms,
+            broker_id: finding.broker_id,
         };
         FindingList {
             findings: selected.findings.iter().map(view).collect(),
@@ -93,18 +120,22 @@ impl From<&RecordedFindings> for FindingList {
 }
 
 impl FindingView {
-    fn partition_name(&self) -> String {
-        format!("{}/{}", self.topic, self.partition)
+    fn subject(&self) -> String {
+        match self.broker_id {
+            Some(id) => format!("broker {id}"),
+            None => format!("{}/{}", self.topic, self.partition),
+        }
     }
 
     fn row(&self) -> Vec<String> {
         let offsets = match self.end_offset {
             Some(end) => format!("{} to {}", self.start_offset, end - 1),
+            None if self.broker_id.is_some() => "-".to_owned(),
             None => format!("from {}", self.start_offset),
         };
         vec![
             self.reason.clone(),
-            self.partition_name(),
+            self.subject(),
             offsets,
             self.event_count.to_string(),
             format_utc(self.first_time_ms),
@@ -118,7 +149,7 @@ impl Printable for FindingList {
         if self.findings.is_empty() {
             return "no findings to clear".to_owned();
         }
-        let header = ["finding", "partition", "offsets", "events", "first", "last"];
+        let header = ["finding", "subject", "offsets", "events", "first", "last"];
         let table = columns(&header, &[3], self.findings.iter().map(FindingView::row));
         match self.omitted {
             0 => table,
@@ -132,7 +163,7 @@ impl Printable for FindingList {
 
     fn names(&self) -> Vec<String> {
         let findings = self.findings.iter();
-        findings.map(FindingView::partition_name).collect()
+        findings.map(FindingView::subject).collect()
     }
 }
 
@@ -151,6 +182,7 @@ mod tests {
             event_count: 1,
             first_time_ms: 0,
             last_time_ms: 0,
+            broker_id: None,
         };
         let list = FindingList {
             findings: vec![finding],

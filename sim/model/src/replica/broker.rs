@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use headwater_core::ids::Peer;
 use headwater_core::limits::REPLICA_LAG_MS_MAX;
+use headwater_core::metadata::ClockRepair;
 use headwater_core::metadata::{Durability, ReplicaHealth};
 use headwater_core::node::{FetchResponse, LeaderProposal};
 use headwater_core::replica::{
@@ -274,6 +275,7 @@ impl Broker {
             now: self.now(),
             storage_full: false,
             wall_clock_suspect: false,
+            clock_repair: ClockRepair::NONE,
             // A lease that never expires is the worst case: `acks=all` must be safe without one.
             lease_expired: false,
             within_lease_grace_period: true,

@@ -51,7 +51,7 @@ command_kinds! {
     internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
         ReclaimLeadership ReportReplicas RetireBroker ScheduleCleanup ResumeCleanup
-        AlterGroupSettings
+        AlterGroupSettings ReportClock ConfirmClocks
         CreateMirror ChangeMirror SetReadOnly ReserveOffsets;
 }
 

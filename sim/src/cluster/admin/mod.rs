@@ -1,5 +1,6 @@
 //! A user or operator who issues random commands, through random brokers with stale metadata.
 
+mod clocks;
 mod commands;
 mod compaction;
 mod operations;
@@ -9,6 +10,8 @@ mod stale_election;
 mod topics;
 
 use std::collections::VecDeque;
+
+pub(super) use self::clocks::LogEndSamples;
 
 use clap::ValueEnum as _;
 use headwater_core::ids::{BrokerId, TopicId};

@@ -102,6 +102,7 @@ impl Simulation {
                     .expect("Kafka accepts the value");
             }
         }
+        self.keep_only_time_retention(&mut config);
         Command::CreateTopic(CreateTopic {
             id: TopicId(self.rng.uuid()),
             name: name(number),

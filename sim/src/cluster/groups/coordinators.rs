@@ -307,6 +307,7 @@ impl Simulation {
                 now,
                 storage_full: serving.storage.is_full_for_groups(),
                 wall_clock_suspect: process.clock.is_suspect(),
+                clock_repair: process.clock.repair(),
                 lease_expired: !process.session.has_lease(now.monotonic_ms),
                 within_lease_grace_period: process.session.is_within_grace(now.monotonic_ms),
             },

@@ -25,6 +25,7 @@ const UNUSED_LIMITS: CompactionLimits = CompactionLimits {
 struct Host<'a> {
     replicas: &'a mut Replicas,
     secret: u128,
+    is_wall_clock_suspect: bool,
     /// The pass that the step has started, with its limit.
     started: Option<(PartitionKey, Offset)>,
     has_sent_update: bool,
@@ -48,6 +49,10 @@ impl CompactorHost for Host<'_> {
     fn send(&mut self, key: PartitionKey, input: Input) {
         self.has_sent_update |= matches!(input, Input::Compacted(_));
         self.replicas.shard(key).push_input(key, input);
+    }
+
+    fn is_wall_clock_suspect(&self) -> bool {
+        self.is_wall_clock_suspect
     }
 
     fn secret(&mut self) -> u128 {
@@ -79,6 +84,7 @@ impl Simulation {
             let mut host = Host {
                 replicas: &mut serving.replicas,
                 secret,
+                is_wall_clock_suspect: process.clock.is_suspect(),
                 started: None,
                 has_sent_update: false,
             };

@@ -127,6 +127,7 @@ impl Simulation {
                 broker,
                 epoch,
                 incarnation,
+                time_ms: self.process(id).and_then(|it| it.clock.time_to_report()),
             });
             self.serving(id)
                 .expect("the logs are open")
@@ -159,7 +160,7 @@ impl Simulation {
     ) -> Option<Peer> {
         self.with_disk(id, |process| {
             let serving = process.serving.as_ref()?;
-            let wall_ms = process.clock.now().wall_ms;
+            let wall_ms = process.clock.trusted_wall_ms();
             let identity = &mut process.identity;
             let result = serving
                 .storage
@@ -197,6 +198,7 @@ impl Simulation {
             ..Observation::default()
         };
         serving.storage.set_stalled(observation.is_disk_stalled());
+        let report = process.clock.observe(&image, serving.registration.broker);
         if serving.maintenance.is_monitor_waiting {
             return;
         }
@@ -206,7 +208,9 @@ impl Simulation {
         let cleanup =
             image.due_cleanup_command(process.clock.now().wall_ms, process.clock.is_suspect());
         let command = serving.maintenance.monitor.step(&image, &observation);
-        if let Some(command) = command.or(cleanup.filter(|_| !observation.session_expired)) {
+        if let Some(command) =
+            command.or(report.or(cleanup).filter(|_| !observation.session_expired))
+        {
             serving.maintenance.is_monitor_waiting = true;
             self.propose(id, command, Caller::Monitor);
         }

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, PartitionIdx};
+use headwater_core::metadata::ClockRepair;
 use headwater_core::metadata::{Image, LogEnd};
 use headwater_core::node::{
     Executor, LeaderProposal, OpenReplica, PublishedState, ReconcileEvent, ReplicaHost, Session,
@@ -100,6 +101,10 @@ impl ShardHost for Host {
 
     fn is_wall_clock_suspect(&mut self) -> bool {
         self.clock.is_suspect()
+    }
+
+    fn clock_repair(&self) -> ClockRepair {
+        self.clock.repair()
     }
 
     fn reply(&mut self, reply: Reply, result: Result<Outcome, Rejection>) {

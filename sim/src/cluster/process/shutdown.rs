@@ -97,7 +97,9 @@ impl Simulation {
                 threads.shard.close_all()?;
             }
             anyhow::ensure!(!serving.storage.has_failed(), "the storage has failed");
-            Ok(process.identity.mark_clean(process.clock.now().wall_ms)?)
+            Ok(process
+                .identity
+                .mark_clean(process.clock.trusted_wall_ms())?)
         });
         match closed {
             None => return,

@@ -72,11 +72,11 @@ impl Simulation {
         key: PartitionKey,
         state: &PublishedState,
     ) {
+        let wall_ms = self.reference_wall_ms(id);
         let (Some(world), Some(partition)) = (&mut self.tier, self.check.image.partition(key))
         else {
             return;
         };
-        let wall_ms = self.machines[id.0].clock.wall_ms();
         world.check.on_replica((id, key), partition, state, wall_ms);
     }
 
@@ -86,6 +86,7 @@ impl Simulation {
         process: ProcessId,
         key: PartitionKey,
     ) -> Option<TierView> {
+        let wall_ms = self.reference_wall_ms(process.machine);
         let machine = &self.machines[process.machine.0];
         let replica = machine
             .process
@@ -95,7 +96,7 @@ impl Simulation {
             .replicas
             .replica(key)?;
         let check = &mut self.tier.as_mut()?.check;
-        check.on_view(key, replica, machine.clock.wall_ms());
+        check.on_view(key, replica, wall_ms);
         Some(replica.tier_view())
     }
 
@@ -113,7 +114,7 @@ impl Simulation {
         history.deletable_end = history.deletable_end.max(start);
         // A loss may have removed records that retention has counted.
         if exists && history.covers(history.first_epoch) {
-            let wall_ms = self.machine(id).clock.wall_ms();
+            let wall_ms = self.reference_wall_ms(id);
             let (world, history) = self.tier_and_history(key);
             world.check.on_retention(history, key, start, wall_ms);
         }

@@ -5,7 +5,7 @@ use headwater_log::PartitionKey;
 use crate::group::testing::{Consumer, join, name, offset, partition, settle, topic_id, topology};
 use crate::group::*;
 use crate::groups_topic::testing::Harness;
-use crate::metadata::Image;
+use crate::metadata::{ClockRepair, Image};
 
 const GROUP: &str = "billing";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -243,6 +243,28 @@ fn non_members_change_offsets_only_while_the_group_is_empty() {
         Err(Rejection::GroupNotFound { .. })
     ));
     assert_eq!(progress(&mut harness, partition(1, 0)), Progress::NoOffset);
+}
+
+#[test]
+fn a_group_that_a_wrong_clock_has_dated_expires_a_week_after_the_confirmation() {
+    let error_ms = 400 * DAY_MS;
+    for offset_ms in [error_ms as i64, -(error_ms as i64)] {
+        let mut harness = Harness::new(&[("orders", 1)]);
+        harness.context.now.wall_ms += offset_ms;
+        commit_as_non_member(&mut harness, partition(1, 0), 70).unwrap();
+        harness.context.now.wall_ms -= offset_ms;
+        harness.context.clock_repair = ClockRepair {
+            may_redate: true,
+            corrected_ms: harness.context.now.wall_ms,
+            error_ms: if offset_ms < 0 { error_ms } else { 0 },
+        };
+        let mut exists_after_hours = |hours: u64| {
+            (0..hours).for_each(|_| harness.advance(DAY_MS / 24));
+            harness.request(GROUP, Request::Describe).is_ok()
+        };
+        assert!(exists_after_hours(7 * 24 - 1), "{offset_ms}");
+        assert!(!exists_after_hours(3), "{offset_ms}");
+    }
 }
 
 #[test]

@@ -298,6 +298,7 @@ impl Image {
             broker.synced_revision = std::mem::replace(&mut broker.confirmed_revision, revision);
         }
         self.clear_last_known(confirm.broker);
+        self.clock.time_ms = self.clock.time_ms.max(confirm.time_ms);
         Ok(Applied::IncarnationConfirmed)
     }
 }

@@ -35,13 +35,14 @@ impl Image {
 
     /// Returns the command that schedules or ends the pause, if one is due.
     pub fn due_cleanup_command(&self, wall_ms: i64, wall_clock_suspect: bool) -> Option<Command> {
+        if wall_clock_suspect {
+            return None;
+        }
         match self.cleanup_pause?.end_time_ms {
             None => Some(Command::ScheduleCleanup {
                 time_ms: wall_ms.saturating_add_unsigned(CLEANUP_PAUSE_MS),
             }),
-            Some(end_ms) => {
-                (end_ms <= wall_ms && !wall_clock_suspect).then_some(Command::ResumeCleanup)
-            }
+            Some(end_ms) => (end_ms <= wall_ms).then_some(Command::ResumeCleanup),
         }
     }
 

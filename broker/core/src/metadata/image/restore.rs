@@ -9,6 +9,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::Image;
 use crate::ids::{ProducerId, TopicId};
 use crate::limits::{COUNTER_MAX, RECOVERY_GAP};
+use crate::metadata::clock::ClockState;
 use crate::metadata::entities::{Cluster, Partition, Topic, TopicDefaults};
 use crate::metadata::feature_level::{COMPACTION_LEVEL, FEATURE_LEVEL};
 use crate::metadata::tier::{RestoredFrom, TierHead};
@@ -73,6 +74,12 @@ impl Image {
             group_settings: snapshot.group_settings,
             mirrors: snapshot.mirrors,
             findings: snapshot.findings,
+            // The records keep their dates, so the doubts about those remain. The snapshot's time
+            // says nothing about the clock of the new cluster.
+            clock: ClockState {
+                time_ms: None,
+                ..snapshot.clock
+            },
             ..Image::default()
         };
         if let Some(id) = groups_topic {

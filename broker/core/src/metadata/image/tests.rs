@@ -165,6 +165,7 @@ fn a_disk_without_the_recorded_incarnation_counts_as_rolled_back() {
             broker: BrokerId(1),
             epoch: BrokerEpoch(epoch),
             incarnation: incarnation(incarnation_number),
+            time_ms: None,
         })
     };
     assert_eq!(

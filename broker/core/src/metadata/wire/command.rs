@@ -79,6 +79,8 @@ oneof!(Command => Body {
     SetReadOnly { id, is_read_only: read_only } => SetReadOnly(pb::SetReadOnly { id, read_only }),
     ReserveOffsets(reserve) => ReserveOffsets(reserve),
     ClearFindings(clear) => ClearFindings(clear),
+    ReportClock(report) => ReportClock(report),
+    ConfirmClocks(confirm) => ConfirmClocks(confirm),
 });
 
 message!(FormCluster => FormCluster { cluster => cluster, first_storage => first_storage });
@@ -96,7 +98,12 @@ message!(RegisterBroker => RegisterBroker {
 
 enumeration!(LostWrites => LostWrites, "lost writes" { None => None, Unsynced => Unsynced, Any => Any });
 
-message!(ConfirmIncarnation => ConfirmIncarnation { broker => broker, epoch => epoch, incarnation => incarnation });
+message!(ConfirmIncarnation => ConfirmIncarnation {
+    broker => broker,
+    epoch => epoch,
+    incarnation => incarnation,
+    time_ms => time_ms,
+});
 
 message!(CreateTopic => CreateTopic {
     id => id,

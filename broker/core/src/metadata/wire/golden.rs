@@ -2,6 +2,7 @@
 
 mod bounds;
 mod cleanup;
+mod clock;
 mod findings;
 mod group_settings;
 mod mirrors;
@@ -151,6 +152,7 @@ fn broker_commands() -> Vec<Command> {
             broker,
             epoch: PEER.epoch,
             incarnation: incarnation(7),
+            time_ms: None,
         }),
         Command::RaiseFeatureLevel { level: 6 },
         Command::AdoptTier { cluster: CLUSTER },

@@ -12,6 +12,7 @@ use super::topic::count_replicas;
 use super::{Proto, WireError, check_feature_level, malformed, parsed};
 use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
 use crate::limits::COUNTER_MAX;
+use crate::metadata::clock::ClockState;
 use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer, Topic};
 use crate::metadata::findings::RecordedFinding;
 use crate::metadata::image::{CleanupPause, Image};
@@ -71,6 +72,7 @@ pub(super) fn scalars(image: &Image) -> pb::Image {
         disruption_token: image.disruption_token.to_proto(),
         login_mode: image.security.login_mode.to_proto(),
         security_revision: image.security.revision.0,
+        clock: (image.clock != ClockState::default()).then(|| image.clock.to_proto()),
         ..pb::Image::default()
     }
 }
@@ -238,6 +240,8 @@ fn read_scalars(image: &mut Image, message: &mut pb::Image) -> Result<(), WireEr
     image.next_producer_id = ProducerId(message.next_producer);
     image.first_leader_epoch = LeaderEpoch(message.first_leader_epoch);
     image.disruption_token = Proto::from_proto(message.disruption_token)?;
+    let clock: Option<ClockState> = Proto::from_proto(message.clock.take())?;
+    image.clock = clock.unwrap_or_default();
     image.restored_from = Proto::from_proto(message.restored_from.take())?;
     Ok(())
 }

@@ -231,6 +231,7 @@ fn command() -> impl Strategy<Value = Command> {
                 broker: BrokerId(broker),
                 epoch: BrokerEpoch(epoch),
                 incarnation: incarnation(number),
+                time_ms: None,
             })
         }),
         6 => (topics.clone(), 0..6_u32, proptest::option::of(0..4_u32), config()).prop_map(

@@ -55,8 +55,7 @@ impl<H: ShardHost> Shard<H> {
 
     /// Ticks all replicas once per retention interval, and those that need it once per second.
     pub(super) fn tick(&mut self) {
-        let now = self.host.now();
-        let now_ms = now.monotonic_ms;
+        let now_ms = self.host.now().monotonic_ms;
         // On a full disk, drop uploaded segments promptly.
         let interval_ms = if self.storage.is_full() {
             self.retention_interval_ms.min(SHARD_TICK_FULL_MS)
@@ -74,8 +73,9 @@ impl<H: ShardHost> Shard<H> {
                 .retain(|_, (arrived_ms, _)| !is_due(*arrived_ms, EARLY_FETCH_MS_MAX));
         }
         self.last_follower_tick_ms = now_ms;
+        let context = self.context();
         let slots = self.slots.iter().filter(|(_, slot)| {
-            tick_all || slot.replica.needs_tick() || slot.replica.has_due_work(now)
+            tick_all || slot.replica.needs_tick() || slot.replica.has_due_work(&context)
         });
         let keys: Vec<PartitionKey> = slots.map(|(key, _)| *key).collect();
         for key in keys {

@@ -3,6 +3,7 @@
 use headwater_log::{Now, PartitionKey};
 
 use crate::ids::BrokerId;
+use crate::metadata::ClockRepair;
 use crate::node::{LeaderProposal, PublishedState, SyncRound};
 use crate::replica::{Fetch, Outcome, Rejection};
 use crate::transaction::Call;
@@ -18,6 +19,8 @@ pub trait ShardHost {
 
     /// Whether the wall clock is too unreliable for time-based retention.
     fn is_wall_clock_suspect(&mut self) -> bool;
+
+    fn clock_repair(&self) -> ClockRepair;
 
     fn reply(&mut self, reply: Self::Reply, result: Result<Outcome, Rejection>);
 

@@ -196,6 +196,7 @@ impl<H: ShardHost> Shard<H> {
             now,
             storage_full: self.storage.is_full(),
             wall_clock_suspect: self.host.is_wall_clock_suspect(),
+            clock_repair: self.host.clock_repair(),
             lease_expired: !self.session.has_lease(now.monotonic_ms),
             within_lease_grace_period: self.session.is_within_grace(now.monotonic_ms),
         }

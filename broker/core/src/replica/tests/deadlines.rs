@@ -22,9 +22,9 @@ fn a_restart_does_not_reset_the_age_of_the_active_segment() {
     let mut second = open(&disk, false);
     second.now.wall_ms = first.now.wall_ms + SEGMENT_MS as i64 - 1;
     second.lead(2, &[]);
-    assert!(!second.replica.has_due_work(second.now));
+    assert!(!second.replica.has_due_work(&second.context()));
     second.now.monotonic_ms += 1;
-    assert!(second.replica.has_due_work(second.now));
+    assert!(second.replica.has_due_work(&second.context()));
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn with_a_recovery_point_a_new_leader_rolls_at_once() {
     leader.write(1);
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
-    assert!(!follower.replica.has_due_work(follower.now));
+    assert!(!follower.replica.has_due_work(&follower.context()));
     follower.lead(2, &[]);
     follower.run(Input::Tick);
     assert_eq!(follower.replica.log().sealed_end(), Offset::new(1));

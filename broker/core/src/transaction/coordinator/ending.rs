@@ -102,7 +102,7 @@ impl TransactionCoordinator<'_> {
 
     /// Forgets some of the ids that have been idle for too long.
     pub(crate) fn expire_ids(&mut self) {
-        let now = self.context.now;
+        let now = self.context.expiry_time(ID_RETENTION_MS.unsigned_abs());
         if !self.context.storage_full && !self.context.wall_clock_suspect {
             for _ in 0..EXPIRATIONS_PER_STEP_MAX {
                 let Some(id) = self

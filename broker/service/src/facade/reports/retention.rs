@@ -76,6 +76,7 @@ impl Reports<'_> {
         let partition = self.broker.partition_of(topic, index as i32).ok()?;
         let log = partition.handle.tier_view().await?;
         let high_watermark = partition.bounds().ok()?.high_watermark;
+        let latest_append_ms = log.view.latest_append_ms(high_watermark);
         let job = RetainJob {
             key: partition.handle.key,
             head: topic.partitions[index].tier,
@@ -83,11 +84,11 @@ impl Reports<'_> {
             local_start: log.local_start,
             sealed: log.sealed,
             active_bytes: log.remaining_bytes,
+            latest_append_ms,
             high_watermark,
             retention,
             now: self.broker.now(),
         };
-        let latest_append_ms = log.view.latest_append_ms(high_watermark);
         let start = if job.now.is_expired(latest_append_ms, retention.ms) {
             // Even the newest record has expired. Retention would roll the active segment and
             // delete it too.

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use headwater_core::ids::BrokerId;
 use headwater_core::limits::SHARD_TICK_MS;
+use headwater_core::metadata::ClockRepair;
 use headwater_core::node::{LeaderProposal, PublishedState, Shard, ShardHost, SyncRound};
 use headwater_core::replica::{Fetch, Outcome, Rejection};
 use headwater_core::transaction::Call;
@@ -233,6 +234,10 @@ impl ShardHost for Host {
 
     fn is_wall_clock_suspect(&mut self) -> bool {
         self.env.clock.is_suspect()
+    }
+
+    fn clock_repair(&self) -> ClockRepair {
+        self.env.clock.repair()
     }
 
     fn reply(&mut self, reply: ReplyTo, result: Result<Outcome, Rejection>) {

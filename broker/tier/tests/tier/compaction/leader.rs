@@ -244,6 +244,7 @@ impl Leader {
             high_watermark: at(self.history.len() as u64),
             sealed: self.segments.iter().map(Segment::sealed).collect(),
             active_bytes: 0,
+            latest_append_ms: None,
         };
         let (now, head, policy) = (self.now(), self.fixture.head, &self.policy);
         let new_uuid = &mut || self.fixture.next_id();

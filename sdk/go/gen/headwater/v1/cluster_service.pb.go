@@ -415,7 +415,10 @@ func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
 type ListBrokersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The brokers, ordered by id.
-	Brokers       []*Broker `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	Brokers []*Broker `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	// Their node names, ordered by id. Empty if the caller may not describe the cluster, or if an older
+	// broker responded.
+	Names         []*BrokerName `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -457,6 +460,68 @@ func (x *ListBrokersResponse) GetBrokers() []*Broker {
 	return nil
 }
 
+func (x *ListBrokersResponse) GetNames() []*BrokerName {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+// The name under which logs and findings show a broker.
+type BrokerName struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The broker id.
+	BrokerId int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	// The broker's setting `node_name`. On Kubernetes, that is the name of its pod.
+	NodeName      string `protobuf:"bytes,2,opt,name=node_name,json=nodeName,proto3" json:"node_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrokerName) Reset() {
+	*x = BrokerName{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokerName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokerName) ProtoMessage() {}
+
+func (x *BrokerName) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokerName.ProtoReflect.Descriptor instead.
+func (*BrokerName) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *BrokerName) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *BrokerName) GetNodeName() string {
+	if x != nil {
+		return x.NodeName
+	}
+	return ""
+}
+
 // A broker of the cluster.
 type Broker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -490,7 +555,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[4]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +567,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[4]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +580,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{4}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Broker) GetBrokerId() int32 {
@@ -613,7 +678,7 @@ type GetBrokerSettingsRequest struct {
 
 func (x *GetBrokerSettingsRequest) Reset() {
 	*x = GetBrokerSettingsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -625,7 +690,7 @@ func (x *GetBrokerSettingsRequest) String() string {
 func (*GetBrokerSettingsRequest) ProtoMessage() {}
 
 func (x *GetBrokerSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -638,7 +703,7 @@ func (x *GetBrokerSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBrokerSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetBrokerSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{5}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetBrokerSettingsRequest) GetBrokerId() int32 {
@@ -663,7 +728,7 @@ type GetBrokerSettingsResponse struct {
 
 func (x *GetBrokerSettingsResponse) Reset() {
 	*x = GetBrokerSettingsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +740,7 @@ func (x *GetBrokerSettingsResponse) String() string {
 func (*GetBrokerSettingsResponse) ProtoMessage() {}
 
 func (x *GetBrokerSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +753,7 @@ func (x *GetBrokerSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBrokerSettingsResponse.ProtoReflect.Descriptor instead.
 func (*GetBrokerSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{6}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetBrokerSettingsResponse) GetBrokerId() int32 {
@@ -730,7 +795,7 @@ type BrokerSetting struct {
 
 func (x *BrokerSetting) Reset() {
 	*x = BrokerSetting{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +807,7 @@ func (x *BrokerSetting) String() string {
 func (*BrokerSetting) ProtoMessage() {}
 
 func (x *BrokerSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +820,7 @@ func (x *BrokerSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerSetting.ProtoReflect.Descriptor instead.
 func (*BrokerSetting) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{7}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BrokerSetting) GetName() string {
@@ -799,7 +864,7 @@ type GetMetadataRequest struct {
 
 func (x *GetMetadataRequest) Reset() {
 	*x = GetMetadataRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +876,7 @@ func (x *GetMetadataRequest) String() string {
 func (*GetMetadataRequest) ProtoMessage() {}
 
 func (x *GetMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +889,7 @@ func (x *GetMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMetadataRequest.ProtoReflect.Descriptor instead.
 func (*GetMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{8}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetMetadataRequest) GetTopics() []string {
@@ -858,7 +923,7 @@ type GetMetadataResponse struct {
 
 func (x *GetMetadataResponse) Reset() {
 	*x = GetMetadataResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +935,7 @@ func (x *GetMetadataResponse) String() string {
 func (*GetMetadataResponse) ProtoMessage() {}
 
 func (x *GetMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +948,7 @@ func (x *GetMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMetadataResponse.ProtoReflect.Descriptor instead.
 func (*GetMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetMetadataResponse) GetMetadata() *Metadata {
@@ -922,7 +987,7 @@ type NearestReplica struct {
 
 func (x *NearestReplica) Reset() {
 	*x = NearestReplica{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +999,7 @@ func (x *NearestReplica) String() string {
 func (*NearestReplica) ProtoMessage() {}
 
 func (x *NearestReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +1012,7 @@ func (x *NearestReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearestReplica.ProtoReflect.Descriptor instead.
 func (*NearestReplica) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NearestReplica) GetTopic() string {
@@ -982,7 +1047,7 @@ type WatchMetadataRequest struct {
 
 func (x *WatchMetadataRequest) Reset() {
 	*x = WatchMetadataRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1059,7 @@ func (x *WatchMetadataRequest) String() string {
 func (*WatchMetadataRequest) ProtoMessage() {}
 
 func (x *WatchMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1072,7 @@ func (x *WatchMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchMetadataRequest.ProtoReflect.Descriptor instead.
 func (*WatchMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WatchMetadataRequest) GetTopics() []string {
@@ -1028,7 +1093,7 @@ type WatchMetadataResponse struct {
 
 func (x *WatchMetadataResponse) Reset() {
 	*x = WatchMetadataResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1105,7 @@ func (x *WatchMetadataResponse) String() string {
 func (*WatchMetadataResponse) ProtoMessage() {}
 
 func (x *WatchMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1118,7 @@ func (x *WatchMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchMetadataResponse.ProtoReflect.Descriptor instead.
 func (*WatchMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WatchMetadataResponse) GetMetadata() *Metadata {
@@ -1082,7 +1147,7 @@ type Metadata struct {
 
 func (x *Metadata) Reset() {
 	*x = Metadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1159,7 @@ func (x *Metadata) String() string {
 func (*Metadata) ProtoMessage() {}
 
 func (x *Metadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1172,7 @@ func (x *Metadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metadata.ProtoReflect.Descriptor instead.
 func (*Metadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Metadata) GetClusterId() string {
@@ -1164,7 +1229,7 @@ type TopicMetadata struct {
 
 func (x *TopicMetadata) Reset() {
 	*x = TopicMetadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1241,7 @@ func (x *TopicMetadata) String() string {
 func (*TopicMetadata) ProtoMessage() {}
 
 func (x *TopicMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1254,7 @@ func (x *TopicMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicMetadata.ProtoReflect.Descriptor instead.
 func (*TopicMetadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TopicMetadata) GetName() string {
@@ -1250,7 +1315,7 @@ type PartitionMetadata struct {
 
 func (x *PartitionMetadata) Reset() {
 	*x = PartitionMetadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1327,7 @@ func (x *PartitionMetadata) String() string {
 func (*PartitionMetadata) ProtoMessage() {}
 
 func (x *PartitionMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1340,7 @@ func (x *PartitionMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionMetadata.ProtoReflect.Descriptor instead.
 func (*PartitionMetadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PartitionMetadata) GetPartition() int32 {
@@ -1329,7 +1394,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1406,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1419,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{17}
 }
 
 // Response for `GetHealth`.
@@ -1372,7 +1437,7 @@ type GetHealthResponse struct {
 
 func (x *GetHealthResponse) Reset() {
 	*x = GetHealthResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1449,7 @@ func (x *GetHealthResponse) String() string {
 func (*GetHealthResponse) ProtoMessage() {}
 
 func (x *GetHealthResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1462,7 @@ func (x *GetHealthResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthResponse.ProtoReflect.Descriptor instead.
 func (*GetHealthResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetHealthResponse) GetHealthy() bool {
@@ -1443,7 +1508,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1520,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1533,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Finding) GetSeverity() Severity {
@@ -1522,7 +1587,7 @@ type GetQuorumRequest struct {
 
 func (x *GetQuorumRequest) Reset() {
 	*x = GetQuorumRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1599,7 @@ func (x *GetQuorumRequest) String() string {
 func (*GetQuorumRequest) ProtoMessage() {}
 
 func (x *GetQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1612,7 @@ func (x *GetQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuorumRequest.ProtoReflect.Descriptor instead.
 func (*GetQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{20}
 }
 
 // Response for `GetQuorum`.
@@ -1577,7 +1642,7 @@ type GetQuorumResponse struct {
 
 func (x *GetQuorumResponse) Reset() {
 	*x = GetQuorumResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +1654,7 @@ func (x *GetQuorumResponse) String() string {
 func (*GetQuorumResponse) ProtoMessage() {}
 
 func (x *GetQuorumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1667,7 @@ func (x *GetQuorumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuorumResponse.ProtoReflect.Descriptor instead.
 func (*GetQuorumResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetQuorumResponse) GetLeader() int32 {
@@ -1677,7 +1742,7 @@ type VoterProgress struct {
 
 func (x *VoterProgress) Reset() {
 	*x = VoterProgress{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +1754,7 @@ func (x *VoterProgress) String() string {
 func (*VoterProgress) ProtoMessage() {}
 
 func (x *VoterProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +1767,7 @@ func (x *VoterProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoterProgress.ProtoReflect.Descriptor instead.
 func (*VoterProgress) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *VoterProgress) GetBrokerId() int32 {
@@ -1737,7 +1802,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1814,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1827,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Plan) GetMoves() []*PartitionMove {
@@ -1794,7 +1859,7 @@ type PartitionMove struct {
 
 func (x *PartitionMove) Reset() {
 	*x = PartitionMove{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1806,7 +1871,7 @@ func (x *PartitionMove) String() string {
 func (*PartitionMove) ProtoMessage() {}
 
 func (x *PartitionMove) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1819,7 +1884,7 @@ func (x *PartitionMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionMove.ProtoReflect.Descriptor instead.
 func (*PartitionMove) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PartitionMove) GetTopic() string {
@@ -1877,7 +1942,7 @@ type DrainBrokerRequest struct {
 
 func (x *DrainBrokerRequest) Reset() {
 	*x = DrainBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1954,7 @@ func (x *DrainBrokerRequest) String() string {
 func (*DrainBrokerRequest) ProtoMessage() {}
 
 func (x *DrainBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +1967,7 @@ func (x *DrainBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DrainBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{24}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainBrokerRequest) GetBrokerId() int32 {
@@ -1930,7 +1995,7 @@ type DrainBrokerResponse struct {
 
 func (x *DrainBrokerResponse) Reset() {
 	*x = DrainBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2007,7 @@ func (x *DrainBrokerResponse) String() string {
 func (*DrainBrokerResponse) ProtoMessage() {}
 
 func (x *DrainBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2020,7 @@ func (x *DrainBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DrainBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{25}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DrainBrokerResponse) GetPlan() *Plan {
@@ -1978,7 +2043,7 @@ type UndrainBrokerRequest struct {
 
 func (x *UndrainBrokerRequest) Reset() {
 	*x = UndrainBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1990,7 +2055,7 @@ func (x *UndrainBrokerRequest) String() string {
 func (*UndrainBrokerRequest) ProtoMessage() {}
 
 func (x *UndrainBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2003,7 +2068,7 @@ func (x *UndrainBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainBrokerRequest.ProtoReflect.Descriptor instead.
 func (*UndrainBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{26}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UndrainBrokerRequest) GetBrokerId() int32 {
@@ -2031,7 +2096,7 @@ type UndrainBrokerResponse struct {
 
 func (x *UndrainBrokerResponse) Reset() {
 	*x = UndrainBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2108,7 @@ func (x *UndrainBrokerResponse) String() string {
 func (*UndrainBrokerResponse) ProtoMessage() {}
 
 func (x *UndrainBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2121,7 @@ func (x *UndrainBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainBrokerResponse.ProtoReflect.Descriptor instead.
 func (*UndrainBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{27}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UndrainBrokerResponse) GetPlan() *Plan {
@@ -2079,7 +2144,7 @@ type DecommissionBrokerRequest struct {
 
 func (x *DecommissionBrokerRequest) Reset() {
 	*x = DecommissionBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2156,7 @@ func (x *DecommissionBrokerRequest) String() string {
 func (*DecommissionBrokerRequest) ProtoMessage() {}
 
 func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2169,7 @@ func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{28}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DecommissionBrokerRequest) GetBrokerId() int32 {
@@ -2132,7 +2197,7 @@ type DecommissionBrokerResponse struct {
 
 func (x *DecommissionBrokerResponse) Reset() {
 	*x = DecommissionBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2209,7 @@ func (x *DecommissionBrokerResponse) String() string {
 func (*DecommissionBrokerResponse) ProtoMessage() {}
 
 func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2222,7 @@ func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{29}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DecommissionBrokerResponse) GetPlan() *Plan {
@@ -2186,7 +2251,7 @@ type ReplaceBrokerRequest struct {
 
 func (x *ReplaceBrokerRequest) Reset() {
 	*x = ReplaceBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2198,7 +2263,7 @@ func (x *ReplaceBrokerRequest) String() string {
 func (*ReplaceBrokerRequest) ProtoMessage() {}
 
 func (x *ReplaceBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2276,7 @@ func (x *ReplaceBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceBrokerRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{30}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplaceBrokerRequest) GetBrokerId() int32 {
@@ -2256,7 +2321,7 @@ type ReplaceBrokerResponse struct {
 
 func (x *ReplaceBrokerResponse) Reset() {
 	*x = ReplaceBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2333,7 @@ func (x *ReplaceBrokerResponse) String() string {
 func (*ReplaceBrokerResponse) ProtoMessage() {}
 
 func (x *ReplaceBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2346,7 @@ func (x *ReplaceBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceBrokerResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{31}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReplaceBrokerResponse) GetPlan() *Plan {
@@ -2309,7 +2374,7 @@ type RebalancePartitionsRequest struct {
 
 func (x *RebalancePartitionsRequest) Reset() {
 	*x = RebalancePartitionsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2386,7 @@ func (x *RebalancePartitionsRequest) String() string {
 func (*RebalancePartitionsRequest) ProtoMessage() {}
 
 func (x *RebalancePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2399,7 @@ func (x *RebalancePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalancePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*RebalancePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{32}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RebalancePartitionsRequest) GetValidateOnly() bool {
@@ -2355,7 +2420,7 @@ type RebalancePartitionsResponse struct {
 
 func (x *RebalancePartitionsResponse) Reset() {
 	*x = RebalancePartitionsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2432,7 @@ func (x *RebalancePartitionsResponse) String() string {
 func (*RebalancePartitionsResponse) ProtoMessage() {}
 
 func (x *RebalancePartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2445,7 @@ func (x *RebalancePartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalancePartitionsResponse.ProtoReflect.Descriptor instead.
 func (*RebalancePartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{33}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RebalancePartitionsResponse) GetPlan() *Plan {
@@ -2408,7 +2473,7 @@ type MovePartitionRequest struct {
 
 func (x *MovePartitionRequest) Reset() {
 	*x = MovePartitionRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2485,7 @@ func (x *MovePartitionRequest) String() string {
 func (*MovePartitionRequest) ProtoMessage() {}
 
 func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2498,7 @@ func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionRequest.ProtoReflect.Descriptor instead.
 func (*MovePartitionRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{34}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MovePartitionRequest) GetTopic() string {
@@ -2475,7 +2540,7 @@ type MovePartitionResponse struct {
 
 func (x *MovePartitionResponse) Reset() {
 	*x = MovePartitionResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2552,7 @@ func (x *MovePartitionResponse) String() string {
 func (*MovePartitionResponse) ProtoMessage() {}
 
 func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2565,7 @@ func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionResponse.ProtoReflect.Descriptor instead.
 func (*MovePartitionResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MovePartitionResponse) GetPlan() *Plan {
@@ -2529,7 +2594,7 @@ type ElectLeaderRequest struct {
 
 func (x *ElectLeaderRequest) Reset() {
 	*x = ElectLeaderRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2606,7 @@ func (x *ElectLeaderRequest) String() string {
 func (*ElectLeaderRequest) ProtoMessage() {}
 
 func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2619,7 @@ func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderRequest.ProtoReflect.Descriptor instead.
 func (*ElectLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ElectLeaderRequest) GetTopic() string {
@@ -2603,7 +2668,7 @@ type ElectLeaderResponse struct {
 
 func (x *ElectLeaderResponse) Reset() {
 	*x = ElectLeaderResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2615,7 +2680,7 @@ func (x *ElectLeaderResponse) String() string {
 func (*ElectLeaderResponse) ProtoMessage() {}
 
 func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2628,7 +2693,7 @@ func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderResponse.ProtoReflect.Descriptor instead.
 func (*ElectLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ElectLeaderResponse) GetPlan() *Plan {
@@ -2649,7 +2714,7 @@ type ResumeCleanupRequest struct {
 
 func (x *ResumeCleanupRequest) Reset() {
 	*x = ResumeCleanupRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2726,7 @@ func (x *ResumeCleanupRequest) String() string {
 func (*ResumeCleanupRequest) ProtoMessage() {}
 
 func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2739,7 @@ func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ResumeCleanupRequest) GetValidateOnly() bool {
@@ -2695,7 +2760,7 @@ type ResumeCleanupResponse struct {
 
 func (x *ResumeCleanupResponse) Reset() {
 	*x = ResumeCleanupResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2707,7 +2772,7 @@ func (x *ResumeCleanupResponse) String() string {
 func (*ResumeCleanupResponse) ProtoMessage() {}
 
 func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2720,7 +2785,7 @@ func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupResponse.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ResumeCleanupResponse) GetWasPaused() bool {
@@ -2740,14 +2805,20 @@ type ClearFindingsRequest struct {
 	// Selects only the findings of this topic. Empty for all topics.
 	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
 	// Lists the selected findings, and changes nothing.
-	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Selects `CLOCK_SUSPECT` instead of the partitions' findings. Clearing it confirms that the
+	// brokers' clocks are right, and everything older than its retention then expires.
+	Clock bool `protobuf:"varint,4,opt,name=clock,proto3" json:"clock,omitempty"`
+	// The caller's current time, in Unix milliseconds. Required to clear with `clock`, which fails if
+	// the responding broker's clock differs by more than 10 minutes.
+	CallerTimeMs  int64 `protobuf:"varint,5,opt,name=caller_time_ms,json=callerTimeMs,proto3" json:"caller_time_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClearFindingsRequest) Reset() {
 	*x = ClearFindingsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +2830,7 @@ func (x *ClearFindingsRequest) String() string {
 func (*ClearFindingsRequest) ProtoMessage() {}
 
 func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +2843,7 @@ func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearFindingsRequest.ProtoReflect.Descriptor instead.
 func (*ClearFindingsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClearFindingsRequest) GetRevision() int64 {
@@ -2796,6 +2867,20 @@ func (x *ClearFindingsRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *ClearFindingsRequest) GetClock() bool {
+	if x != nil {
+		return x.Clock
+	}
+	return false
+}
+
+func (x *ClearFindingsRequest) GetCallerTimeMs() int64 {
+	if x != nil {
+		return x.CallerTimeMs
+	}
+	return 0
+}
+
 // Response for `ClearFindings`.
 type ClearFindingsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2806,14 +2891,16 @@ type ClearFindingsResponse struct {
 	// The revision of the last event among the selected findings, or 0 if there are none.
 	Revision int64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The number of findings that stay because they have an event after the request's `revision`.
-	NewerCount    int64 `protobuf:"varint,4,opt,name=newer_count,json=newerCount,proto3" json:"newer_count,omitempty"`
+	NewerCount int64 `protobuf:"varint,4,opt,name=newer_count,json=newerCount,proto3" json:"newer_count,omitempty"`
+	// Whether `CLOCK_SUSPECT` is still recorded.
+	ClockSuspect  bool `protobuf:"varint,5,opt,name=clock_suspect,json=clockSuspect,proto3" json:"clock_suspect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClearFindingsResponse) Reset() {
 	*x = ClearFindingsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2912,7 @@ func (x *ClearFindingsResponse) String() string {
 func (*ClearFindingsResponse) ProtoMessage() {}
 
 func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2925,7 @@ func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearFindingsResponse.ProtoReflect.Descriptor instead.
 func (*ClearFindingsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ClearFindingsResponse) GetFindings() []*RecordedFinding {
@@ -2869,7 +2956,14 @@ func (x *ClearFindingsResponse) GetNewerCount() int64 {
 	return 0
 }
 
-// The events with one reason in one partition, since the finding was last cleared.
+func (x *ClearFindingsResponse) GetClockSuspect() bool {
+	if x != nil {
+		return x.ClockSuspect
+	}
+	return false
+}
+
+// The events with one reason in one partition or broker, since the finding was last cleared.
 type RecordedFinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in `Finding`.
@@ -2888,14 +2982,16 @@ type RecordedFinding struct {
 	// The time at which the first event was recorded, in Unix milliseconds.
 	FirstTimeMs int64 `protobuf:"varint,7,opt,name=first_time_ms,json=firstTimeMs,proto3" json:"first_time_ms,omitempty"`
 	// The time at which the last event was recorded, in Unix milliseconds.
-	LastTimeMs    int64 `protobuf:"varint,8,opt,name=last_time_ms,json=lastTimeMs,proto3" json:"last_time_ms,omitempty"`
+	LastTimeMs int64 `protobuf:"varint,8,opt,name=last_time_ms,json=lastTimeMs,proto3" json:"last_time_ms,omitempty"`
+	// Set for a finding about a broker's clock, which has no topic, partition or offsets.
+	BrokerId      *int32 `protobuf:"varint,9,opt,name=broker_id,json=brokerId,proto3,oneof" json:"broker_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordedFinding) Reset() {
 	*x = RecordedFinding{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2907,7 +3003,7 @@ func (x *RecordedFinding) String() string {
 func (*RecordedFinding) ProtoMessage() {}
 
 func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2920,7 +3016,7 @@ func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedFinding.ProtoReflect.Descriptor instead.
 func (*RecordedFinding) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RecordedFinding) GetReason() string {
@@ -2979,6 +3075,13 @@ func (x *RecordedFinding) GetLastTimeMs() int64 {
 	return 0
 }
 
+func (x *RecordedFinding) GetBrokerId() int32 {
+	if x != nil && x.BrokerId != nil {
+		return *x.BrokerId
+	}
+	return 0
+}
+
 // Request for `UpgradeCluster`.
 type UpgradeClusterRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2993,7 +3096,7 @@ type UpgradeClusterRequest struct {
 
 func (x *UpgradeClusterRequest) Reset() {
 	*x = UpgradeClusterRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3005,7 +3108,7 @@ func (x *UpgradeClusterRequest) String() string {
 func (*UpgradeClusterRequest) ProtoMessage() {}
 
 func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3018,7 +3121,7 @@ func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UpgradeClusterRequest) GetFeatureLevel() int32 {
@@ -3046,7 +3149,7 @@ type UpgradeClusterResponse struct {
 
 func (x *UpgradeClusterResponse) Reset() {
 	*x = UpgradeClusterResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3161,7 @@ func (x *UpgradeClusterResponse) String() string {
 func (*UpgradeClusterResponse) ProtoMessage() {}
 
 func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3174,7 @@ func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterResponse.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UpgradeClusterResponse) GetPlan() *UpgradePlan {
@@ -3098,7 +3201,7 @@ type UpgradePlan struct {
 
 func (x *UpgradePlan) Reset() {
 	*x = UpgradePlan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3213,7 @@ func (x *UpgradePlan) String() string {
 func (*UpgradePlan) ProtoMessage() {}
 
 func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3226,7 @@ func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradePlan.ProtoReflect.Descriptor instead.
 func (*UpgradePlan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *UpgradePlan) GetCurrentLevel() int32 {
@@ -3171,7 +3274,7 @@ type OutdatedBroker struct {
 
 func (x *OutdatedBroker) Reset() {
 	*x = OutdatedBroker{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3183,7 +3286,7 @@ func (x *OutdatedBroker) String() string {
 func (*OutdatedBroker) ProtoMessage() {}
 
 func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3196,7 +3299,7 @@ func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutdatedBroker.ProtoReflect.Descriptor instead.
 func (*OutdatedBroker) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *OutdatedBroker) GetBrokerId() int32 {
@@ -3238,7 +3341,7 @@ type GetOverviewRequest struct {
 
 func (x *GetOverviewRequest) Reset() {
 	*x = GetOverviewRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3250,7 +3353,7 @@ func (x *GetOverviewRequest) String() string {
 func (*GetOverviewRequest) ProtoMessage() {}
 
 func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3263,7 +3366,7 @@ func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewRequest.ProtoReflect.Descriptor instead.
 func (*GetOverviewRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetOverviewRequest) GetSamplesMax() int32 {
@@ -3292,7 +3395,7 @@ type GetOverviewResponse struct {
 
 func (x *GetOverviewResponse) Reset() {
 	*x = GetOverviewResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3407,7 @@ func (x *GetOverviewResponse) String() string {
 func (*GetOverviewResponse) ProtoMessage() {}
 
 func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3420,7 @@ func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewResponse.ProtoReflect.Descriptor instead.
 func (*GetOverviewResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetOverviewResponse) GetSummary() string {
@@ -3374,7 +3477,7 @@ type BrokerActivity struct {
 
 func (x *BrokerActivity) Reset() {
 	*x = BrokerActivity{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3386,7 +3489,7 @@ func (x *BrokerActivity) String() string {
 func (*BrokerActivity) ProtoMessage() {}
 
 func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3399,7 +3502,7 @@ func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerActivity.ProtoReflect.Descriptor instead.
 func (*BrokerActivity) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BrokerActivity) GetBrokerId() int32 {
@@ -3456,7 +3559,7 @@ type TrafficSample struct {
 
 func (x *TrafficSample) Reset() {
 	*x = TrafficSample{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3468,7 +3571,7 @@ func (x *TrafficSample) String() string {
 func (*TrafficSample) ProtoMessage() {}
 
 func (x *TrafficSample) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3481,7 +3584,7 @@ func (x *TrafficSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrafficSample.ProtoReflect.Descriptor instead.
 func (*TrafficSample) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TrafficSample) GetEndTimeMs() int64 {
@@ -3544,9 +3647,14 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\tin_quorum\x18\f \x01(\bH\x00R\binQuorum\x88\x01\x01B\f\n" +
 	"\n" +
 	"_in_quorum\"\x14\n" +
-	"\x12ListBrokersRequest\"E\n" +
+	"\x12ListBrokersRequest\"u\n" +
 	"\x13ListBrokersResponse\x12.\n" +
-	"\abrokers\x18\x01 \x03(\v2\x14.headwater.v1.BrokerR\abrokers\"\xc9\x03\n" +
+	"\abrokers\x18\x01 \x03(\v2\x14.headwater.v1.BrokerR\abrokers\x12.\n" +
+	"\x05names\x18\x02 \x03(\v2\x18.headwater.v1.BrokerNameR\x05names\"F\n" +
+	"\n" +
+	"BrokerName\x12\x1b\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x1b\n" +
+	"\tnode_name\x18\x02 \x01(\tR\bnodeName\"\xc9\x03\n" +
 	"\x06Broker\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12!\n" +
@@ -3710,17 +3818,20 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\rvalidate_only\x18\x01 \x01(\bR\fvalidateOnly\"6\n" +
 	"\x15ResumeCleanupResponse\x12\x1d\n" +
 	"\n" +
-	"was_paused\x18\x01 \x01(\bR\twasPaused\"m\n" +
+	"was_paused\x18\x01 \x01(\bR\twasPaused\"\xa9\x01\n" +
 	"\x14ClearFindingsRequest\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x03R\brevision\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb6\x01\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x14\n" +
+	"\x05clock\x18\x04 \x01(\bR\x05clock\x12$\n" +
+	"\x0ecaller_time_ms\x18\x05 \x01(\x03R\fcallerTimeMs\"\xdb\x01\n" +
 	"\x15ClearFindingsResponse\x129\n" +
 	"\bfindings\x18\x01 \x03(\v2\x1d.headwater.v1.RecordedFindingR\bfindings\x12%\n" +
 	"\x0eselected_count\x18\x02 \x01(\x03R\rselectedCount\x12\x1a\n" +
 	"\brevision\x18\x03 \x01(\x03R\brevision\x12\x1f\n" +
 	"\vnewer_count\x18\x04 \x01(\x03R\n" +
-	"newerCount\"\x9a\x02\n" +
+	"newerCount\x12#\n" +
+	"\rclock_suspect\x18\x05 \x01(\bR\fclockSuspect\"\xca\x02\n" +
 	"\x0fRecordedFinding\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
@@ -3732,8 +3843,11 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"eventCount\x12\"\n" +
 	"\rfirst_time_ms\x18\a \x01(\x03R\vfirstTimeMs\x12 \n" +
 	"\flast_time_ms\x18\b \x01(\x03R\n" +
-	"lastTimeMsB\r\n" +
-	"\v_end_offset\"a\n" +
+	"lastTimeMs\x12 \n" +
+	"\tbroker_id\x18\t \x01(\x05H\x01R\bbrokerId\x88\x01\x01B\r\n" +
+	"\v_end_offsetB\f\n" +
+	"\n" +
+	"_broker_id\"a\n" +
 	"\x15UpgradeClusterRequest\x12#\n" +
 	"\rfeature_level\x18\x01 \x01(\x05R\ffeatureLevel\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"G\n" +
@@ -3819,7 +3933,7 @@ func file_headwater_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(BrokerState)(0),                    // 0: headwater.v1.BrokerState
 	(BrokerDuty)(0),                     // 1: headwater.v1.BrokerDuty
@@ -3828,128 +3942,130 @@ var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(*GetClusterResponse)(nil),          // 4: headwater.v1.GetClusterResponse
 	(*ListBrokersRequest)(nil),          // 5: headwater.v1.ListBrokersRequest
 	(*ListBrokersResponse)(nil),         // 6: headwater.v1.ListBrokersResponse
-	(*Broker)(nil),                      // 7: headwater.v1.Broker
-	(*GetBrokerSettingsRequest)(nil),    // 8: headwater.v1.GetBrokerSettingsRequest
-	(*GetBrokerSettingsResponse)(nil),   // 9: headwater.v1.GetBrokerSettingsResponse
-	(*BrokerSetting)(nil),               // 10: headwater.v1.BrokerSetting
-	(*GetMetadataRequest)(nil),          // 11: headwater.v1.GetMetadataRequest
-	(*GetMetadataResponse)(nil),         // 12: headwater.v1.GetMetadataResponse
-	(*NearestReplica)(nil),              // 13: headwater.v1.NearestReplica
-	(*WatchMetadataRequest)(nil),        // 14: headwater.v1.WatchMetadataRequest
-	(*WatchMetadataResponse)(nil),       // 15: headwater.v1.WatchMetadataResponse
-	(*Metadata)(nil),                    // 16: headwater.v1.Metadata
-	(*TopicMetadata)(nil),               // 17: headwater.v1.TopicMetadata
-	(*PartitionMetadata)(nil),           // 18: headwater.v1.PartitionMetadata
-	(*GetHealthRequest)(nil),            // 19: headwater.v1.GetHealthRequest
-	(*GetHealthResponse)(nil),           // 20: headwater.v1.GetHealthResponse
-	(*Finding)(nil),                     // 21: headwater.v1.Finding
-	(*GetQuorumRequest)(nil),            // 22: headwater.v1.GetQuorumRequest
-	(*GetQuorumResponse)(nil),           // 23: headwater.v1.GetQuorumResponse
-	(*VoterProgress)(nil),               // 24: headwater.v1.VoterProgress
-	(*Plan)(nil),                        // 25: headwater.v1.Plan
-	(*PartitionMove)(nil),               // 26: headwater.v1.PartitionMove
-	(*DrainBrokerRequest)(nil),          // 27: headwater.v1.DrainBrokerRequest
-	(*DrainBrokerResponse)(nil),         // 28: headwater.v1.DrainBrokerResponse
-	(*UndrainBrokerRequest)(nil),        // 29: headwater.v1.UndrainBrokerRequest
-	(*UndrainBrokerResponse)(nil),       // 30: headwater.v1.UndrainBrokerResponse
-	(*DecommissionBrokerRequest)(nil),   // 31: headwater.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),  // 32: headwater.v1.DecommissionBrokerResponse
-	(*ReplaceBrokerRequest)(nil),        // 33: headwater.v1.ReplaceBrokerRequest
-	(*ReplaceBrokerResponse)(nil),       // 34: headwater.v1.ReplaceBrokerResponse
-	(*RebalancePartitionsRequest)(nil),  // 35: headwater.v1.RebalancePartitionsRequest
-	(*RebalancePartitionsResponse)(nil), // 36: headwater.v1.RebalancePartitionsResponse
-	(*MovePartitionRequest)(nil),        // 37: headwater.v1.MovePartitionRequest
-	(*MovePartitionResponse)(nil),       // 38: headwater.v1.MovePartitionResponse
-	(*ElectLeaderRequest)(nil),          // 39: headwater.v1.ElectLeaderRequest
-	(*ElectLeaderResponse)(nil),         // 40: headwater.v1.ElectLeaderResponse
-	(*ResumeCleanupRequest)(nil),        // 41: headwater.v1.ResumeCleanupRequest
-	(*ResumeCleanupResponse)(nil),       // 42: headwater.v1.ResumeCleanupResponse
-	(*ClearFindingsRequest)(nil),        // 43: headwater.v1.ClearFindingsRequest
-	(*ClearFindingsResponse)(nil),       // 44: headwater.v1.ClearFindingsResponse
-	(*RecordedFinding)(nil),             // 45: headwater.v1.RecordedFinding
-	(*UpgradeClusterRequest)(nil),       // 46: headwater.v1.UpgradeClusterRequest
-	(*UpgradeClusterResponse)(nil),      // 47: headwater.v1.UpgradeClusterResponse
-	(*UpgradePlan)(nil),                 // 48: headwater.v1.UpgradePlan
-	(*OutdatedBroker)(nil),              // 49: headwater.v1.OutdatedBroker
-	(*GetOverviewRequest)(nil),          // 50: headwater.v1.GetOverviewRequest
-	(*GetOverviewResponse)(nil),         // 51: headwater.v1.GetOverviewResponse
-	(*BrokerActivity)(nil),              // 52: headwater.v1.BrokerActivity
-	(*TrafficSample)(nil),               // 53: headwater.v1.TrafficSample
-	(*UnansweredBroker)(nil),            // 54: headwater.v1.UnansweredBroker
+	(*BrokerName)(nil),                  // 7: headwater.v1.BrokerName
+	(*Broker)(nil),                      // 8: headwater.v1.Broker
+	(*GetBrokerSettingsRequest)(nil),    // 9: headwater.v1.GetBrokerSettingsRequest
+	(*GetBrokerSettingsResponse)(nil),   // 10: headwater.v1.GetBrokerSettingsResponse
+	(*BrokerSetting)(nil),               // 11: headwater.v1.BrokerSetting
+	(*GetMetadataRequest)(nil),          // 12: headwater.v1.GetMetadataRequest
+	(*GetMetadataResponse)(nil),         // 13: headwater.v1.GetMetadataResponse
+	(*NearestReplica)(nil),              // 14: headwater.v1.NearestReplica
+	(*WatchMetadataRequest)(nil),        // 15: headwater.v1.WatchMetadataRequest
+	(*WatchMetadataResponse)(nil),       // 16: headwater.v1.WatchMetadataResponse
+	(*Metadata)(nil),                    // 17: headwater.v1.Metadata
+	(*TopicMetadata)(nil),               // 18: headwater.v1.TopicMetadata
+	(*PartitionMetadata)(nil),           // 19: headwater.v1.PartitionMetadata
+	(*GetHealthRequest)(nil),            // 20: headwater.v1.GetHealthRequest
+	(*GetHealthResponse)(nil),           // 21: headwater.v1.GetHealthResponse
+	(*Finding)(nil),                     // 22: headwater.v1.Finding
+	(*GetQuorumRequest)(nil),            // 23: headwater.v1.GetQuorumRequest
+	(*GetQuorumResponse)(nil),           // 24: headwater.v1.GetQuorumResponse
+	(*VoterProgress)(nil),               // 25: headwater.v1.VoterProgress
+	(*Plan)(nil),                        // 26: headwater.v1.Plan
+	(*PartitionMove)(nil),               // 27: headwater.v1.PartitionMove
+	(*DrainBrokerRequest)(nil),          // 28: headwater.v1.DrainBrokerRequest
+	(*DrainBrokerResponse)(nil),         // 29: headwater.v1.DrainBrokerResponse
+	(*UndrainBrokerRequest)(nil),        // 30: headwater.v1.UndrainBrokerRequest
+	(*UndrainBrokerResponse)(nil),       // 31: headwater.v1.UndrainBrokerResponse
+	(*DecommissionBrokerRequest)(nil),   // 32: headwater.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),  // 33: headwater.v1.DecommissionBrokerResponse
+	(*ReplaceBrokerRequest)(nil),        // 34: headwater.v1.ReplaceBrokerRequest
+	(*ReplaceBrokerResponse)(nil),       // 35: headwater.v1.ReplaceBrokerResponse
+	(*RebalancePartitionsRequest)(nil),  // 36: headwater.v1.RebalancePartitionsRequest
+	(*RebalancePartitionsResponse)(nil), // 37: headwater.v1.RebalancePartitionsResponse
+	(*MovePartitionRequest)(nil),        // 38: headwater.v1.MovePartitionRequest
+	(*MovePartitionResponse)(nil),       // 39: headwater.v1.MovePartitionResponse
+	(*ElectLeaderRequest)(nil),          // 40: headwater.v1.ElectLeaderRequest
+	(*ElectLeaderResponse)(nil),         // 41: headwater.v1.ElectLeaderResponse
+	(*ResumeCleanupRequest)(nil),        // 42: headwater.v1.ResumeCleanupRequest
+	(*ResumeCleanupResponse)(nil),       // 43: headwater.v1.ResumeCleanupResponse
+	(*ClearFindingsRequest)(nil),        // 44: headwater.v1.ClearFindingsRequest
+	(*ClearFindingsResponse)(nil),       // 45: headwater.v1.ClearFindingsResponse
+	(*RecordedFinding)(nil),             // 46: headwater.v1.RecordedFinding
+	(*UpgradeClusterRequest)(nil),       // 47: headwater.v1.UpgradeClusterRequest
+	(*UpgradeClusterResponse)(nil),      // 48: headwater.v1.UpgradeClusterResponse
+	(*UpgradePlan)(nil),                 // 49: headwater.v1.UpgradePlan
+	(*OutdatedBroker)(nil),              // 50: headwater.v1.OutdatedBroker
+	(*GetOverviewRequest)(nil),          // 51: headwater.v1.GetOverviewRequest
+	(*GetOverviewResponse)(nil),         // 52: headwater.v1.GetOverviewResponse
+	(*BrokerActivity)(nil),              // 53: headwater.v1.BrokerActivity
+	(*TrafficSample)(nil),               // 54: headwater.v1.TrafficSample
+	(*UnansweredBroker)(nil),            // 55: headwater.v1.UnansweredBroker
 }
 var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
-	7,  // 0: headwater.v1.ListBrokersResponse.brokers:type_name -> headwater.v1.Broker
-	0,  // 1: headwater.v1.Broker.state:type_name -> headwater.v1.BrokerState
-	1,  // 2: headwater.v1.Broker.duty:type_name -> headwater.v1.BrokerDuty
-	10, // 3: headwater.v1.GetBrokerSettingsResponse.settings:type_name -> headwater.v1.BrokerSetting
-	54, // 4: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	16, // 5: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
-	13, // 6: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
-	16, // 7: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
-	7,  // 8: headwater.v1.Metadata.brokers:type_name -> headwater.v1.Broker
-	17, // 9: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
-	18, // 10: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
-	21, // 11: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
-	54, // 12: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	2,  // 13: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
-	24, // 14: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
-	54, // 15: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	26, // 16: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
-	25, // 17: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
-	25, // 18: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
-	25, // 19: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
-	25, // 20: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
-	25, // 21: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
-	25, // 22: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
-	25, // 23: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
-	45, // 24: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
-	48, // 25: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
-	49, // 26: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
-	2,  // 27: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
-	20, // 28: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
-	52, // 29: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
-	53, // 30: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
-	3,  // 31: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
-	5,  // 32: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
-	8,  // 33: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
-	11, // 34: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
-	14, // 35: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
-	19, // 36: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
-	50, // 37: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
-	22, // 38: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
-	27, // 39: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
-	29, // 40: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
-	31, // 41: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
-	33, // 42: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
-	35, // 43: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
-	37, // 44: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
-	39, // 45: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
-	46, // 46: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
-	41, // 47: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
-	43, // 48: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
-	4,  // 49: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
-	6,  // 50: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
-	9,  // 51: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
-	12, // 52: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
-	15, // 53: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
-	20, // 54: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
-	51, // 55: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
-	23, // 56: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
-	28, // 57: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
-	30, // 58: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
-	32, // 59: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
-	34, // 60: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
-	36, // 61: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
-	38, // 62: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
-	40, // 63: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
-	47, // 64: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
-	42, // 65: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
-	44, // 66: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
-	49, // [49:67] is the sub-list for method output_type
-	31, // [31:49] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	8,  // 0: headwater.v1.ListBrokersResponse.brokers:type_name -> headwater.v1.Broker
+	7,  // 1: headwater.v1.ListBrokersResponse.names:type_name -> headwater.v1.BrokerName
+	0,  // 2: headwater.v1.Broker.state:type_name -> headwater.v1.BrokerState
+	1,  // 3: headwater.v1.Broker.duty:type_name -> headwater.v1.BrokerDuty
+	11, // 4: headwater.v1.GetBrokerSettingsResponse.settings:type_name -> headwater.v1.BrokerSetting
+	55, // 5: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	17, // 6: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
+	14, // 7: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
+	17, // 8: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
+	8,  // 9: headwater.v1.Metadata.brokers:type_name -> headwater.v1.Broker
+	18, // 10: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
+	19, // 11: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
+	22, // 12: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
+	55, // 13: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	2,  // 14: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
+	25, // 15: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
+	55, // 16: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	27, // 17: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
+	26, // 18: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
+	26, // 19: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
+	26, // 20: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
+	26, // 21: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
+	26, // 22: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
+	26, // 23: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
+	26, // 24: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
+	46, // 25: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
+	49, // 26: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
+	50, // 27: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
+	2,  // 28: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
+	21, // 29: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
+	53, // 30: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
+	54, // 31: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
+	3,  // 32: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
+	5,  // 33: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
+	9,  // 34: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
+	12, // 35: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
+	15, // 36: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
+	20, // 37: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
+	51, // 38: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
+	23, // 39: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
+	28, // 40: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
+	30, // 41: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
+	32, // 42: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
+	34, // 43: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
+	36, // 44: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
+	38, // 45: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
+	40, // 46: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
+	47, // 47: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
+	42, // 48: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
+	44, // 49: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
+	4,  // 50: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
+	6,  // 51: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
+	10, // 52: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
+	13, // 53: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
+	16, // 54: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
+	21, // 55: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
+	52, // 56: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
+	24, // 57: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
+	29, // 58: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
+	31, // 59: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
+	33, // 60: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
+	35, // 61: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
+	37, // 62: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
+	39, // 63: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
+	41, // 64: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
+	48, // 65: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
+	43, // 66: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
+	45, // 67: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
+	50, // [50:68] is the sub-list for method output_type
+	32, // [32:50] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_cluster_service_proto_init() }
@@ -3959,18 +4075,18 @@ func file_headwater_v1_cluster_service_proto_init() {
 	}
 	file_headwater_v1_types_proto_init()
 	file_headwater_v1_cluster_service_proto_msgTypes[1].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[4].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[7].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[20].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[5].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[8].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[21].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[42].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[22].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_cluster_service_proto_rawDesc), len(file_headwater_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   51,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

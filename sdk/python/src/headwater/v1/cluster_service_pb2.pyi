@@ -76,10 +76,20 @@ class ListBrokersRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class ListBrokersResponse(_message.Message):
-    __slots__ = ("brokers",)
+    __slots__ = ("brokers", "names")
     BROKERS_FIELD_NUMBER: _ClassVar[int]
+    NAMES_FIELD_NUMBER: _ClassVar[int]
     brokers: _containers.RepeatedCompositeFieldContainer[Broker]
-    def __init__(self, brokers: _Optional[_Iterable[_Union[Broker, _Mapping]]] = ...) -> None: ...
+    names: _containers.RepeatedCompositeFieldContainer[BrokerName]
+    def __init__(self, brokers: _Optional[_Iterable[_Union[Broker, _Mapping]]] = ..., names: _Optional[_Iterable[_Union[BrokerName, _Mapping]]] = ...) -> None: ...
+
+class BrokerName(_message.Message):
+    __slots__ = ("broker_id", "node_name")
+    BROKER_ID_FIELD_NUMBER: _ClassVar[int]
+    NODE_NAME_FIELD_NUMBER: _ClassVar[int]
+    broker_id: int
+    node_name: str
+    def __init__(self, broker_id: _Optional[int] = ..., node_name: _Optional[str] = ...) -> None: ...
 
 class Broker(_message.Message):
     __slots__ = ("broker_id", "address", "broker_epoch", "storage_id", "version", "leaders", "disk_total_bytes", "disk_free_bytes", "state", "duty", "replicas", "rack")
@@ -432,29 +442,35 @@ class ResumeCleanupResponse(_message.Message):
     def __init__(self, was_paused: bool = ...) -> None: ...
 
 class ClearFindingsRequest(_message.Message):
-    __slots__ = ("revision", "topic", "validate_only")
+    __slots__ = ("revision", "topic", "validate_only", "clock", "caller_time_ms")
     REVISION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_FIELD_NUMBER: _ClassVar[int]
+    CALLER_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     revision: int
     topic: str
     validate_only: bool
-    def __init__(self, revision: _Optional[int] = ..., topic: _Optional[str] = ..., validate_only: bool = ...) -> None: ...
+    clock: bool
+    caller_time_ms: int
+    def __init__(self, revision: _Optional[int] = ..., topic: _Optional[str] = ..., validate_only: bool = ..., clock: bool = ..., caller_time_ms: _Optional[int] = ...) -> None: ...
 
 class ClearFindingsResponse(_message.Message):
-    __slots__ = ("findings", "selected_count", "revision", "newer_count")
+    __slots__ = ("findings", "selected_count", "revision", "newer_count", "clock_suspect")
     FINDINGS_FIELD_NUMBER: _ClassVar[int]
     SELECTED_COUNT_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
     NEWER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_SUSPECT_FIELD_NUMBER: _ClassVar[int]
     findings: _containers.RepeatedCompositeFieldContainer[RecordedFinding]
     selected_count: int
     revision: int
     newer_count: int
-    def __init__(self, findings: _Optional[_Iterable[_Union[RecordedFinding, _Mapping]]] = ..., selected_count: _Optional[int] = ..., revision: _Optional[int] = ..., newer_count: _Optional[int] = ...) -> None: ...
+    clock_suspect: bool
+    def __init__(self, findings: _Optional[_Iterable[_Union[RecordedFinding, _Mapping]]] = ..., selected_count: _Optional[int] = ..., revision: _Optional[int] = ..., newer_count: _Optional[int] = ..., clock_suspect: bool = ...) -> None: ...
 
 class RecordedFinding(_message.Message):
-    __slots__ = ("reason", "topic", "partition", "start_offset", "end_offset", "event_count", "first_time_ms", "last_time_ms")
+    __slots__ = ("reason", "topic", "partition", "start_offset", "end_offset", "event_count", "first_time_ms", "last_time_ms", "broker_id")
     REASON_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
@@ -463,6 +479,7 @@ class RecordedFinding(_message.Message):
     EVENT_COUNT_FIELD_NUMBER: _ClassVar[int]
     FIRST_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     LAST_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     reason: str
     topic: str
     partition: int
@@ -471,7 +488,8 @@ class RecordedFinding(_message.Message):
     event_count: int
     first_time_ms: int
     last_time_ms: int
-    def __init__(self, reason: _Optional[str] = ..., topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., event_count: _Optional[int] = ..., first_time_ms: _Optional[int] = ..., last_time_ms: _Optional[int] = ...) -> None: ...
+    broker_id: int
+    def __init__(self, reason: _Optional[str] = ..., topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., event_count: _Optional[int] = ..., first_time_ms: _Optional[int] = ..., last_time_ms: _Optional[int] = ..., broker_id: _Optional[int] = ...) -> None: ...
 
 class UpgradeClusterRequest(_message.Message):
     __slots__ = ("feature_level", "validate_only")

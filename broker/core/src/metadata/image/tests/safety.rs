@@ -27,6 +27,7 @@ pub(super) fn confirm_incarnation(image: &mut Image, broker: u32, number: u128) 
         broker: BrokerId(broker),
         epoch: peer(image, broker).epoch,
         incarnation: incarnation(number),
+        time_ms: None,
     });
     image.apply(&confirm).unwrap();
 }

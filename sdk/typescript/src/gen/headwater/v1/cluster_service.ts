@@ -122,6 +122,19 @@ export interface ListBrokersRequest {
 export interface ListBrokersResponse {
   /** The brokers, ordered by id. */
   brokers: Broker[];
+  /**
+   * Their node names, ordered by id. Empty if the caller may not describe the cluster, or if an older
+   * broker responded.
+   */
+  names: BrokerName[];
+}
+
+/** The name under which logs and findings show a broker. */
+export interface BrokerName {
+  /** The broker id. */
+  brokerId: number;
+  /** The broker's setting `node_name`. On Kubernetes, that is the name of its pod. */
+  nodeName: string;
 }
 
 /** A broker of the cluster. */
@@ -542,6 +555,16 @@ export interface ClearFindingsRequest {
   topic: string;
   /** Lists the selected findings, and changes nothing. */
   validateOnly: boolean;
+  /**
+   * Selects `CLOCK_SUSPECT` instead of the partitions' findings. Clearing it confirms that the
+   * brokers' clocks are right, and everything older than its retention then expires.
+   */
+  clock: boolean;
+  /**
+   * The caller's current time, in Unix milliseconds. Required to clear with `clock`, which fails if
+   * the responding broker's clock differs by more than 10 minutes.
+   */
+  callerTimeMs: bigint;
 }
 
 /** Response for `ClearFindings`. */
@@ -554,9 +577,11 @@ export interface ClearFindingsResponse {
   revision: bigint;
   /** The number of findings that stay because they have an event after the request's `revision`. */
   newerCount: bigint;
+  /** Whether `CLOCK_SUSPECT` is still recorded. */
+  clockSuspect: boolean;
 }
 
-/** The events with one reason in one partition, since the finding was last cleared. */
+/** The events with one reason in one partition or broker, since the finding was last cleared. */
 export interface RecordedFinding {
   /** As in `Finding`. */
   reason: string;
@@ -579,6 +604,8 @@ export interface RecordedFinding {
   firstTimeMs: bigint;
   /** The time at which the last event was recorded, in Unix milliseconds. */
   lastTimeMs: bigint;
+  /** Set for a finding about a broker's clock, which has no topic, partition or offsets. */
+  brokerId?: number | undefined;
 }
 
 /** Request for `UpgradeCluster`. */
@@ -969,13 +996,16 @@ export const ListBrokersRequest: MessageFns<ListBrokersRequest> = {
 };
 
 function createBaseListBrokersResponse(): ListBrokersResponse {
-  return { brokers: [] };
+  return { brokers: [], names: [] };
 }
 
 export const ListBrokersResponse: MessageFns<ListBrokersResponse> = {
   encode(message: ListBrokersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.brokers) {
       Broker.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.names) {
+      BrokerName.encode(v!, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -1001,6 +1031,14 @@ export const ListBrokersResponse: MessageFns<ListBrokersResponse> = {
             message.brokers.push(Broker.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.names.push(BrokerName.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1019,6 +1057,74 @@ export const ListBrokersResponse: MessageFns<ListBrokersResponse> = {
   fromPartial(object: DeepPartial<ListBrokersResponse>): ListBrokersResponse {
     const message = createBaseListBrokersResponse();
     message.brokers = object.brokers?.map((e) => Broker.fromPartial(e)) || [];
+    message.names = object.names?.map((e) => BrokerName.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseBrokerName(): BrokerName {
+  return { brokerId: 0, nodeName: "" };
+}
+
+export const BrokerName: MessageFns<BrokerName> = {
+  encode(message: BrokerName, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.brokerId !== 0) {
+      writer.uint32(8).int32(message.brokerId);
+    }
+    if (message.nodeName !== "") {
+      writer.uint32(18).string(message.nodeName);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BrokerName {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBrokerName();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.brokerId = reader.int32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodeName = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BrokerName>): BrokerName {
+    return BrokerName.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BrokerName>): BrokerName {
+    const message = createBaseBrokerName();
+    message.brokerId = object.brokerId ?? 0;
+    message.nodeName = object.nodeName ?? "";
     return message;
   },
 };
@@ -4001,7 +4107,7 @@ export const ResumeCleanupResponse: MessageFns<ResumeCleanupResponse> = {
 };
 
 function createBaseClearFindingsRequest(): ClearFindingsRequest {
-  return { revision: 0n, topic: "", validateOnly: false };
+  return { revision: 0n, topic: "", validateOnly: false, clock: false, callerTimeMs: 0n };
 }
 
 export const ClearFindingsRequest: MessageFns<ClearFindingsRequest> = {
@@ -4017,6 +4123,15 @@ export const ClearFindingsRequest: MessageFns<ClearFindingsRequest> = {
     }
     if (message.validateOnly !== false) {
       writer.uint32(24).bool(message.validateOnly);
+    }
+    if (message.clock !== false) {
+      writer.uint32(32).bool(message.clock);
+    }
+    if (message.callerTimeMs !== 0n) {
+      if (BigInt.asIntN(64, message.callerTimeMs) !== message.callerTimeMs) {
+        throw new globalThis.Error("value provided for field message.callerTimeMs of type int64 too large");
+      }
+      writer.uint32(40).int64(message.callerTimeMs);
     }
     return writer;
   },
@@ -4058,6 +4173,22 @@ export const ClearFindingsRequest: MessageFns<ClearFindingsRequest> = {
             message.validateOnly = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.clock = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.callerTimeMs = reader.int64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4078,12 +4209,16 @@ export const ClearFindingsRequest: MessageFns<ClearFindingsRequest> = {
     message.revision = (object.revision !== undefined && object.revision !== null) ? BigInt(object.revision) : 0n;
     message.topic = object.topic ?? "";
     message.validateOnly = object.validateOnly ?? false;
+    message.clock = object.clock ?? false;
+    message.callerTimeMs = (object.callerTimeMs !== undefined && object.callerTimeMs !== null)
+      ? BigInt(object.callerTimeMs)
+      : 0n;
     return message;
   },
 };
 
 function createBaseClearFindingsResponse(): ClearFindingsResponse {
-  return { findings: [], selectedCount: 0n, revision: 0n, newerCount: 0n };
+  return { findings: [], selectedCount: 0n, revision: 0n, newerCount: 0n, clockSuspect: false };
 }
 
 export const ClearFindingsResponse: MessageFns<ClearFindingsResponse> = {
@@ -4108,6 +4243,9 @@ export const ClearFindingsResponse: MessageFns<ClearFindingsResponse> = {
         throw new globalThis.Error("value provided for field message.newerCount of type int64 too large");
       }
       writer.uint32(32).int64(message.newerCount);
+    }
+    if (message.clockSuspect !== false) {
+      writer.uint32(40).bool(message.clockSuspect);
     }
     return writer;
   },
@@ -4157,6 +4295,14 @@ export const ClearFindingsResponse: MessageFns<ClearFindingsResponse> = {
             message.newerCount = reader.int64() as bigint;
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.clockSuspect = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4182,6 +4328,7 @@ export const ClearFindingsResponse: MessageFns<ClearFindingsResponse> = {
     message.newerCount = (object.newerCount !== undefined && object.newerCount !== null)
       ? BigInt(object.newerCount)
       : 0n;
+    message.clockSuspect = object.clockSuspect ?? false;
     return message;
   },
 };
@@ -4196,6 +4343,7 @@ function createBaseRecordedFinding(): RecordedFinding {
     eventCount: 0n,
     firstTimeMs: 0n,
     lastTimeMs: 0n,
+    brokerId: undefined,
   };
 }
 
@@ -4239,6 +4387,9 @@ export const RecordedFinding: MessageFns<RecordedFinding> = {
         throw new globalThis.Error("value provided for field message.lastTimeMs of type int64 too large");
       }
       writer.uint32(64).int64(message.lastTimeMs);
+    }
+    if (message.brokerId !== undefined) {
+      writer.uint32(72).int32(message.brokerId);
     }
     return writer;
   },
@@ -4320,6 +4471,14 @@ export const RecordedFinding: MessageFns<RecordedFinding> = {
             message.lastTimeMs = reader.int64() as bigint;
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.brokerId = reader.int32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4355,6 +4514,7 @@ export const RecordedFinding: MessageFns<RecordedFinding> = {
     message.lastTimeMs = (object.lastTimeMs !== undefined && object.lastTimeMs !== null)
       ? BigInt(object.lastTimeMs)
       : 0n;
+    message.brokerId = object.brokerId ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,66 @@
+//! Records and clears the findings about wall clocks.
+
+use super::Image;
+use crate::limits::{CLEANUP_PAUSE_MS, DISRUPTION_TOKEN_MS};
+use crate::metadata::applied::Applied;
+use crate::metadata::clock::{ClockFinding, ClockState, ConfirmClocks, ReportClock};
+
+impl Image {
+    pub fn clock(&self) -> &ClockState {
+        &self.clock
+    }
+
+    pub(super) fn report_clock(&mut self, report: ReportClock) -> Applied {
+        let ReportClock { broker, event } = report;
+        let findings = &mut self.clock.findings;
+        match findings.iter_mut().find(|it| it.broker == broker) {
+            Some(finding) if finding.last == event => return Applied::NoChange,
+            Some(finding) => {
+                finding.last = event;
+                finding.event_count = finding.event_count.saturating_add(1);
+            }
+            None => {
+                findings.push(ClockFinding {
+                    broker,
+                    last: event,
+                    event_count: 1,
+                    first_time_ms: event.time_ms,
+                });
+                findings.sort_by_key(|it| it.broker);
+            }
+        }
+        self.clock.event_revision = self.next_revision();
+        self.clock.pending_error_ms = self.clock.pending_error_ms.max(event.error_ms());
+        Applied::ClockReported
+    }
+
+    pub(super) fn confirm_clocks(&mut self, confirm: ConfirmClocks) -> Applied {
+        if !self.clock.is_suspect() || self.clock.event_revision > confirm.revision {
+            return Applied::NoChange;
+        }
+        self.clock.confirmed_revision = self.next_revision();
+        let clock = &mut self.clock;
+        clock.findings.clear();
+        clock.time_ms = Some(confirm.time_ms);
+        let error_ms = std::mem::take(&mut clock.pending_error_ms);
+        if error_ms > 0 {
+            clock.corrected_ms = confirm.time_ms;
+            // Data with a long retention may still carry the error of an earlier correction.
+            clock.corrected_error_ms = clock.corrected_error_ms.saturating_add(error_ms);
+        }
+        self.cap_deadlines(confirm.time_ms);
+        Applied::FindingsCleared
+    }
+
+    /// Shortens the deadlines that a clock that was ahead has set.
+    fn cap_deadlines(&mut self, now_ms: i64) {
+        if let Some(token) = &mut self.disruption_token {
+            let latest_ms = now_ms.saturating_add(DISRUPTION_TOKEN_MS);
+            token.expire_time_ms = token.expire_time_ms.min(latest_ms);
+        }
+        if let Some(pause) = &mut self.cleanup_pause {
+            let latest_ms = now_ms.saturating_add_unsigned(CLEANUP_PAUSE_MS);
+            pause.end_time_ms = pause.end_time_ms.map(|end_ms| end_ms.min(latest_ms));
+        }
+    }
+}

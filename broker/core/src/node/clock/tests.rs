@@ -1,0 +1,213 @@
+use super::*;
+use crate::metadata::testing::{cluster, incarnation, level_2, peer};
+use crate::metadata::{Applied, ConfirmClocks, ConfirmIncarnation};
+
+const START_MS: i64 = 1_800_000_000_000;
+const MINUTE_MS: i64 = 60_000;
+const HOUR_MS: i64 = 60 * MINUTE_MS;
+const DAY_MS: i64 = 24 * HOUR_MS;
+const ERROR_MS: i64 = 400 * DAY_MS;
+
+struct Broker {
+    id: BrokerId,
+    detector: AnomalyDetector,
+    now: Now,
+}
+
+impl Broker {
+    fn start(id: u32, wall_ms: i64, last_wall_ms: Option<i64>, image: &mut Image) -> Broker {
+        let mut broker = Broker {
+            id: BrokerId(id),
+            detector: AnomalyDetector::start(wall_ms, last_wall_ms),
+            now: Now {
+                monotonic_ms: 0,
+                wall_ms,
+            },
+        };
+        broker.observe(image);
+        broker
+    }
+
+    fn restart(&mut self, wall_ms: i64, image: &mut Image) {
+        let stored_ms = self.detector.trusted_wall_ms(self.now);
+        *self = Broker::start(self.id.0, wall_ms, Some(stored_ms), image);
+    }
+
+    fn observe(&mut self, image: &mut Image) {
+        if let Some(command) = self.detector.observe(image, self.id, self.now) {
+            assert_eq!(image.apply(&command), Ok(Applied::ClockReported));
+            assert_eq!(self.detector.observe(image, self.id, self.now), None);
+        }
+    }
+
+    /// Advances both clocks, and then does the broker's periodic work.
+    fn run(&mut self, duration_ms: i64, image: &mut Image) {
+        self.now.monotonic_ms += duration_ms as u64;
+        self.now.wall_ms += duration_ms;
+        self.observe(image);
+        if let Some(time_ms) = self.detector.time_to_report(self.now) {
+            let confirm = ConfirmIncarnation {
+                broker: self.id,
+                epoch: peer(image, self.id.0).epoch,
+                incarnation: incarnation(9),
+                time_ms: Some(time_ms),
+            };
+            image.apply(&Command::ConfirmIncarnation(confirm)).unwrap();
+        }
+    }
+
+    fn jump(&mut self, step_ms: i64, image: &mut Image) {
+        self.now.wall_ms += step_ms;
+        self.observe(image);
+    }
+
+    fn is_suspect(&mut self) -> bool {
+        self.detector.is_suspect(self.now)
+    }
+}
+
+fn confirm(image: &mut Image, revision: Revision, time_ms: i64) -> Applied {
+    let confirm = ConfirmClocks { revision, time_ms };
+    image.apply(&Command::ConfirmClocks(confirm)).unwrap()
+}
+
+fn confirm_all(image: &mut Image, time_ms: i64) {
+    let revision = image.revision();
+    assert_eq!(confirm(image, revision, time_ms), Applied::FindingsCleared);
+}
+
+/// Returns the brokers that have a finding, each with its last anomaly.
+fn findings(image: &Image) -> Vec<(u32, ClockAnomaly)> {
+    let findings = image.clock().findings.iter();
+    findings.map(|it| (it.broker.0, it.last.anomaly)).collect()
+}
+
+/// Returns a cluster of three brokers, of which the first has reported its time.
+fn running_cluster() -> (Image, Broker) {
+    let mut image = cluster(3);
+    let mut first = Broker::start(1, START_MS - MINUTE_MS, None, &mut image);
+    first.run(MINUTE_MS, &mut image);
+    (image, first)
+}
+
+#[test]
+fn small_steps_and_a_short_downtime_are_trusted() {
+    let (mut image, mut broker) = running_cluster();
+    broker.run(100 * DAY_MS, &mut image);
+    broker.jump(-9 * MINUTE_MS, &mut image);
+    broker.restart(broker.now.wall_ms + DAY_MS, &mut image);
+    assert!(!broker.is_suspect());
+    assert_eq!(findings(&image), []);
+}
+
+#[test]
+fn a_suspicion_outlasts_time_restarts_and_a_correction_until_it_is_confirmed() {
+    for error_ms in [ERROR_MS, -ERROR_MS, -HOUR_MS] {
+        let (mut image, mut broker) = running_cluster();
+        for offset_ms in [error_ms, error_ms, 0] {
+            broker.restart(START_MS + offset_ms, &mut image);
+            assert!(broker.is_suspect(), "{error_ms} {offset_ms}");
+        }
+        broker.run(30 * DAY_MS, &mut image);
+        assert!(broker.is_suspect());
+        confirm_all(&mut image, broker.now.wall_ms);
+        broker.observe(&mut image);
+        assert!(!broker.is_suspect());
+    }
+}
+
+#[test]
+fn a_restart_right_after_the_confirmation_raises_no_new_finding() {
+    let (mut image, mut broker) = running_cluster();
+    let later_ms = START_MS + ERROR_MS;
+    broker.restart(later_ms, &mut image);
+    assert_eq!(findings(&image), [(1, ClockAnomaly::LongDowntime)]);
+    confirm_all(&mut image, later_ms);
+    broker.restart(later_ms, &mut image);
+    assert!(!broker.is_suspect());
+    assert_eq!(broker.detector.repair().delay_ms(1, later_ms), 0);
+}
+
+#[test]
+fn a_running_cluster_vouches_for_a_long_downtime_and_exposes_a_new_brokers_clock() {
+    let (mut image, mut first) = running_cluster();
+    first.run(ERROR_MS, &mut image);
+    let mut returned = Broker::start(2, first.now.wall_ms, Some(START_MS), &mut image);
+    assert!(!returned.is_suspect());
+
+    let mut new = Broker::start(3, first.now.wall_ms + ERROR_MS, None, &mut image);
+    first.observe(&mut image);
+    assert!(new.is_suspect() && first.is_suspect());
+    assert_eq!(findings(&image), [(3, ClockAnomaly::LongDowntime)]);
+}
+
+#[test]
+fn a_clock_that_is_hours_ahead_is_noticed_by_the_other_brokers() {
+    let (mut image, mut first) = running_cluster();
+    let mut ahead = Broker::start(2, START_MS + 8 * HOUR_MS, Some(START_MS), &mut image);
+    ahead.run(MINUTE_MS, &mut image);
+    first.run(MINUTE_MS, &mut image);
+    ahead.observe(&mut image);
+    assert!(ahead.is_suspect());
+
+    confirm_all(&mut image, first.now.wall_ms);
+    first.observe(&mut image);
+    ahead.observe(&mut image);
+    assert_eq!(findings(&image), [(2, ClockAnomaly::Mismatch)]);
+}
+
+#[test]
+fn a_confirmation_does_not_clear_an_unseen_event() {
+    let (mut image, mut broker) = running_cluster();
+    broker.jump(HOUR_MS, &mut image);
+    let seen = image.revision();
+    broker.jump(HOUR_MS, &mut image);
+    let applied = confirm(&mut image, seen, broker.now.wall_ms);
+    assert_eq!(applied, Applied::NoChange);
+    assert_eq!(image.clock().findings[0].event_count, 2);
+}
+
+#[test]
+fn after_a_jump_data_expires_later_by_its_size_for_one_retention_period() {
+    let (mut image, mut broker) = running_cluster();
+    broker.jump(-HOUR_MS, &mut image);
+    broker.jump(HOUR_MS, &mut image);
+    assert_eq!(image.clock().findings[0].event_count, 1);
+    confirm_all(&mut image, START_MS);
+    broker.observe(&mut image);
+    let delay_ms = |wall_ms| broker.detector.repair().delay_ms(DAY_MS as u64, wall_ms);
+    assert_eq!(delay_ms(START_MS + DAY_MS - 1), HOUR_MS as u64);
+    assert_eq!(delay_ms(START_MS + DAY_MS), 0);
+}
+
+#[test]
+fn a_confirmation_shortens_the_deadlines_that_a_wrong_clock_has_set() {
+    let (mut image, mut broker) = running_cluster();
+    let time_ms = START_MS + ERROR_MS;
+    image.pause_cleanup();
+    image.apply(&Command::ScheduleCleanup { time_ms }).unwrap();
+    let take = |id, time_ms| Command::TakeDisruptionToken {
+        broker: BrokerId(id),
+        time_ms,
+    };
+    image.apply(&take(1, time_ms)).unwrap();
+    broker.jump(HOUR_MS, &mut image);
+    confirm_all(&mut image, START_MS);
+    let due = image.due_cleanup_command(START_MS + DAY_MS, false);
+    assert_eq!(due, Some(Command::ResumeCleanup));
+    image.apply(&take(2, START_MS + DAY_MS)).unwrap();
+}
+
+#[test]
+fn below_the_feature_level_each_start_with_a_wrong_clock_waits_for_an_hour() {
+    let mut image = level_2();
+    let wrong_ms = START_MS + ERROR_MS;
+    let mut broker = Broker::start(1, wrong_ms, Some(START_MS), &mut image);
+    broker.run(59 * MINUTE_MS, &mut image);
+    broker.restart(broker.now.wall_ms, &mut image);
+    broker.run(59 * MINUTE_MS, &mut image);
+    assert!(broker.is_suspect());
+    broker.run(MINUTE_MS, &mut image);
+    assert!(!broker.is_suspect());
+    assert_eq!(image, level_2());
+}
