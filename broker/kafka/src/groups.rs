@@ -7,8 +7,11 @@ use bytes::Bytes;
 use headwater_core::group::classic::CONSUMER_PROTOCOL_TYPE;
 use headwater_core::group::queue::QueueError;
 use headwater_core::group::{
-    Assignor, GroupDescription, GroupKind, GroupState, GroupSummary, Rejection,
+    Assignor, ClassicPayloads, GroupDescription, GroupKind, GroupState, GroupSummary,
+    MemberDescription, Rejection,
 };
+use headwater_core::metadata::Image;
+use headwater_kafka::messages::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use headwater_kafka::messages::delete_groups::DeletableGroupResult;
 use headwater_kafka::messages::describe_groups::{DescribedGroup, DescribedGroupMember};
 use headwater_kafka::messages::list_groups::ListedGroup;
@@ -18,10 +21,11 @@ use headwater_kafka::messages::{
 };
 use headwater_kafka::{ErrorCode, Str};
 
+use super::consumer_groups::subscribed_names;
 use super::error::{coordinator_code, coordinator_failure};
 use super::group_ids::instance_to_wire;
 use super::operations::group_operations;
-use super::partition_lists::encode_assignment;
+use super::partition_lists::{by_topic_name, encode_assignment};
 use super::software::Software;
 use super::{Caller, distinct};
 
@@ -167,25 +171,33 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
     let image = caller.broker.image();
     // Kafka names the protocol and its metadata only while the group is stable.
     let is_stable = group.summary.state == GroupState::Stable;
-    let members = group
-        .members
-        .into_iter()
-        .map(|member| DescribedGroupMember {
+    let member_to_wire = |member: MemberDescription| {
+        let payloads = match &member.classic {
+            Some(classic) if group.summary.kind == GroupKind::Classic => ClassicPayloads {
+                metadata: if is_stable {
+                    classic.metadata.clone()
+                } else {
+                    Bytes::new()
+                },
+                assignment: classic.assignment.clone(),
+            },
+            // The broker assigns this group's partitions, and stores no payloads. Kafka's clients
+            // decode both payloads of each member, so they are built here.
+            _ => ClassicPayloads {
+                metadata: encode_subscription(caller, &image, &member),
+                assignment: encode_assignment(caller, &image, &member.assigned),
+            },
+        };
+        DescribedGroupMember {
             member_id: member.id.as_str().into(),
             group_instance_id: member.instance.map(instance_to_wire),
             client_id: member.client.id.into(),
             client_host: client_host(&member.client.address),
-            member_assignment: match &member.classic {
-                Some(classic) if group.summary.kind == GroupKind::Classic => {
-                    classic.assignment.clone()
-                }
-                _ => encode_assignment(caller, &image, &member.assigned),
-            },
-            member_metadata: member
-                .classic
-                .filter(|_| is_stable)
-                .map_or_else(Bytes::new, |classic| classic.metadata),
-        });
+            member_metadata: payloads.metadata,
+            member_assignment: payloads.assignment,
+        }
+    };
+    let members = group.members.into_iter().map(member_to_wire);
     let protocol_data = match &group.summary.classic_protocol {
         _ if !is_stable => "",
         Some(agreed) => &agreed.protocol,
@@ -199,6 +211,23 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
         members: members.collect(),
         ..Default::default()
     }
+}
+
+/// Encodes a member's subscription as a member of a classic group would.
+fn encode_subscription(caller: &Caller, image: &Image, member: &MemberDescription) -> Bytes {
+    let mut topics = subscribed_names(caller, &member.subscription);
+    // The message has no field for a pattern, so the member's assigned topics stand for it.
+    if member.subscription.pattern().is_some() {
+        let assigned = by_topic_name(caller, image, &member.assigned);
+        topics.extend(assigned.into_keys().map(Str::from));
+        topics.sort();
+        topics.dedup();
+    }
+    let subscription = ConsumerProtocolSubscription {
+        topics,
+        ..Default::default()
+    };
+    subscription.write().unwrap_or_default()
 }
 
 /// Deletes groups with their offsets.

@@ -50,6 +50,7 @@ mod settings;
 mod share;
 mod software;
 mod stalled_offsets;
+mod topic_partitions;
 mod topic_ref;
 mod transaction_reports;
 mod transactions;

@@ -1,11 +1,12 @@
 //! The start of a connection, until its principal is known. It reserves no memory.
 
-use std::io;
-
 use bytes::Bytes;
 use headwater_broker_service::facade::Broker;
-use headwater_broker_service::runtime::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_UNRESERVED_BYTES};
+use headwater_broker_service::runtime::limits::{
+    KAFKA_DISCARDED_LOGIN_BYTES_MAX, KAFKA_PRODUCE_BYTES_MAX, KAFKA_UNRESERVED_BYTES,
+};
 use headwater_broker_service::runtime::net::Connection;
+use headwater_kafka::messages::SaslAuthenticateResponse;
 use headwater_kafka::messages::api_versions::ApiVersion;
 use headwater_kafka::{ApiKey, HEAD_BYTES, Request, RequestHeader, Response, frame_bytes};
 use headwater_mirror::group_id::CONFIRMATION_API_KEY;
@@ -42,6 +43,13 @@ pub(super) async fn log_in(
         let is_login = keys
             .iter()
             .any(|it| (*it as i16).to_be_bytes() == head[4..6]);
+        let is_credential = (ApiKey::SaslAuthenticate as i16).to_be_bytes() == head[4..6];
+        if is_credential && sasl.is_in_progress() && bytes > KAFKA_UNRESERVED_BYTES {
+            let response = sasl.reject_size(broker, bytes).await;
+            // The size is logged even if the client is gone and gets no response.
+            drop(respond_without_decoding(connection, head, bytes, response).await);
+            return Err(ConnectionError::LoginTooLarge(bytes));
+        }
         if !is_login || bytes > KAFKA_UNRESERVED_BYTES {
             if sasl.is_in_progress() {
                 return Err(ConnectionError::Sasl);
@@ -96,6 +104,32 @@ async fn respond(
     Ok(connection.flush().await?)
 }
 
+/// Discards the rest of a `SaslAuthenticate` request of `bytes` bytes, and responds to it. Closing a
+/// socket that has unread data resets the connection, and the client could then miss the response.
+async fn respond_without_decoding(
+    connection: &mut Connection,
+    head: Head,
+    bytes: usize,
+    response: SaslAuthenticateResponse,
+) -> Result<(), ConnectionError> {
+    /// The API key, the version and the correlation id.
+    const READ_BYTES: usize = 8;
+    let api = ApiKey::SaslAuthenticate;
+    let version = i16::from_be_bytes([head[6], head[7]]);
+    if bytes > KAFKA_DISCARDED_LOGIN_BYTES_MAX || !api.versions().contains(&version) {
+        return Ok(());
+    }
+    let header = RequestHeader {
+        api,
+        version,
+        correlation_id: connection.read_i32().await?,
+        client_id: None,
+    };
+    let mut rest = (&mut *connection).take((bytes - READ_BYTES) as u64);
+    tokio::io::copy(&mut rest, &mut tokio::io::sink()).await?;
+    respond(connection, &header, Response::SaslAuthenticate(response)).await
+}
+
 /// After a handshake of version 0, SASL messages have only a length, and a failure has no response.
 async fn exchange_bare_messages(
     broker: &Broker,
@@ -105,7 +139,8 @@ async fn exchange_bare_messages(
     while sasl.is_in_progress() {
         let length = connection.read_u32().await? as usize;
         if length > KAFKA_UNRESERVED_BYTES {
-            return Err(io::Error::from(io::ErrorKind::InvalidData).into());
+            sasl.reject_size(broker, length).await;
+            return Err(ConnectionError::LoginTooLarge(length));
         }
         let mut message = vec![0; length];
         connection.read_exact(&mut message).await?;

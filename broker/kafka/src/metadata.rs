@@ -262,7 +262,7 @@ fn describe_topic(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponse
     }
 }
 
-fn describe_partition(
+pub(super) fn describe_partition(
     image: &Image,
     partition: &Partition,
     partition_index: i32,
@@ -294,7 +294,7 @@ fn describe_partition(
 
 /// Describes a partition for a proxied client. The leader epoch is omitted, because the client
 /// would use it in `OffsetForLeaderEpoch` requests, which only the real leader can serve.
-fn describe_proxied_partition(
+pub(super) fn describe_proxied_partition(
     image: &Image,
     partition: &Partition,
     partition_index: i32,

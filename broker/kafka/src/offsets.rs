@@ -32,6 +32,7 @@ const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
 const LAST_TIERED: i64 = -5;
+const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
 /// Resolves timestamps and log bounds to offsets.
 pub(super) async fn list(
@@ -100,6 +101,7 @@ fn is_in_version(timestamp: i64, version: i16) -> bool {
         MAX_TIMESTAMP => version >= 7,
         EARLIEST_LOCAL => version >= 8,
         LAST_TIERED => version >= 9,
+        EARLIEST_PENDING_UPLOAD => version >= 11,
         _ => false,
     }
 }
@@ -125,17 +127,23 @@ async fn find(
         _ => Position::Earliest,
     };
     let resolved = broker.resolve_at(&partition, position).await?;
+    let tier_head = image.partition(partition.key()).and_then(|it| it.tier);
     let found = match (requested.timestamp, &partition) {
         (EARLIEST_LOCAL, Route::Local(partition)) => {
             Some((partition.published()?.view.local_start(), None))
         }
         (LATEST | EARLIEST | EARLIEST_LOCAL, _) => Some((resolved.offset, None)),
         (LAST_TIERED, _) => {
-            let tier = image
-                .partition(partition.key())
-                .and_then(|partition| partition.tier);
-            let last = tier.and_then(|head| head.end.get().checked_sub(1));
+            let last = tier_head.and_then(|head| head.end.get().checked_sub(1));
             last.map(|last| (Offset::new(last), None))
+        }
+        (EARLIEST_PENDING_UPLOAD, _) => {
+            let is_tiered =
+                caller.settings.tier.is_some() && broker.effective_config(topic).tiering;
+            // Deleted records are never uploaded, so the log start can be after the tier's end.
+            let log_start = resolved.offset;
+            let pending = tier_head.map_or(log_start, |head| head.end.max(log_start));
+            is_tiered.then_some((pending, None))
         }
         (MAX_TIMESTAMP, _) => max_timestamp(caller, &partition).await?,
         (time_ms, _) => offset_for_timestamp(caller, &partition, time_ms).await?,

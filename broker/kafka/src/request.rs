@@ -7,7 +7,7 @@ use super::{
     Caller, acls, admin, alter_configs, alter_log_dirs, commits, configs, consumer_groups,
     consumers, coordinators, delegation_tokens, delete_records, delete_topics, elections, features,
     fetch, groups, log_dirs, members, metadata, offsets, producers, quorum, quotas, reassignments,
-    share, transaction_reports, transactions, users,
+    share, topic_partitions, transaction_reports, transactions, users,
 };
 
 /// Handles any request except Produce and those of SASL. `None` closes the connection.
@@ -43,6 +43,9 @@ pub(super) async fn dispatch(
         }
         Request::Metadata(request) => {
             Response::Metadata(metadata::metadata(caller, header.version, request).await)
+        }
+        Request::DescribeTopicPartitions(request) => {
+            Response::DescribeTopicPartitions(topic_partitions::describe(caller, request))
         }
         Request::ListOffsets(request) => {
             Response::ListOffsets(offsets::list(caller, header.version, request).await)
@@ -213,6 +216,7 @@ fn is_list(request: &Request) -> bool {
     match request {
         Request::Metadata(it) => it.topics.is_none(),
         Request::ListGroups(_)
+        | Request::DescribeTopicPartitions(_)
         | Request::DescribeGroups(_)
         | Request::ConsumerGroupDescribe(_)
         | Request::ShareGroupDescribe(_)

@@ -160,6 +160,22 @@ impl Sasl {
         }
     }
 
+    /// Fails the exchange because of a message of this size, which is too large to be read.
+    pub(super) async fn reject_size(
+        &self,
+        broker: &Broker,
+        bytes: usize,
+    ) -> SaslAuthenticateResponse {
+        let credential = Credential::Malformed(AuthError::TooLarge { bytes });
+        // This audits, counts and delays the failure like that of any other login.
+        let outcome = broker.authenticate(&self.client, credential).await;
+        SaslAuthenticateResponse {
+            error_code: ErrorCode::SaslAuthenticationFailed.into(),
+            error_message: outcome.err().map(|error| error.message().into()),
+            ..Default::default()
+        }
+    }
+
     async fn step(&mut self, broker: &Broker, message: &[u8]) -> Result<String, BrokerError> {
         let (expected, mut reply) = (
             std::mem::replace(&mut self.expected, Expected::Handshake),

@@ -20,7 +20,7 @@ const RECORDS: &str = "tea\nmilk\nhoney\n";
 /// The steps to run: each has a tool, its arguments, and a substring expected in its output after
 /// white space is collapsed.
 #[rustfmt::skip]
-const STEPS: [(&str, &str, &str); 15] = [
+const STEPS: [(&str, &str, &str); 16] = [
     (TOPICS, "--create --topic orders --partitions 1", "Created topic orders."),
     (PRODUCER, "--topic orders", ""),
     (CONSUMER, "--topic orders --group billing --from-beginning --max-messages 2", "tea milk"),
@@ -35,6 +35,7 @@ const STEPS: [(&str, &str, &str); 15] = [
     (CONFIGS, "--describe --entity-type groups", "group billing are: consumer.session.timeout.ms=60000"),
     (TOPICS, "--alter --topic orders --partitions 2", ""),
     (TOPICS, "--describe --topic orders", "PartitionCount: 2 ReplicationFactor: 1"),
+    (TOPICS, "--describe --partition-size-limit-per-response 1 --topic orders", "Partition: 1 Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:"),
     (OFFSETS, "--topic orders", "orders:0:3 orders:1:0"),
     (TOPICS, "--delete --topic orders", ""),
 ];

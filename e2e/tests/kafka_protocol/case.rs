@@ -135,6 +135,8 @@ fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Mutation> 
                 nested.push((format!("{index}{change}"), json!(items)));
             }
         }
+        // A null struct has no field to change.
+        Type::Struct if valid.is_null() => {}
         Type::Struct => {
             let changed = change_each_field(&field.fields, version, valid).into_iter();
             nested.extend(changed.map(|(change, value)| (format!(".{change}"), value)));

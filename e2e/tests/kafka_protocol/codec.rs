@@ -70,7 +70,13 @@ impl Codec {
                     self.encode(&element, item, out);
                 }
             }
-            Type::Struct => self.encode_struct(&field.fields, value, out),
+            Type::Struct if value.is_null() => out.put_i8(-1),
+            Type::Struct => {
+                if field.nullable_versions.contains(self.version) {
+                    out.put_i8(1);
+                }
+                self.encode_struct(&field.fields, value, out);
+            }
         }
     }
 

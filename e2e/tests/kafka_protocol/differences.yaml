@@ -48,6 +48,7 @@
       case: "*Topic maximum|*Name maximum|*Value maximum|*ConfigOperation *"
       field: "*ErrorCode"
       kafka: "*ErrorCode=-1"
+    - {api: DescribeTopicPartitions, case: "*Topics.Name empty", kafka: "*ErrorCode=-1", headwater: "*ErrorCode=17"}
     - {api: JoinGroup, case: "*GroupInstanceId maximum", field: ErrorCode|then.State, kafka: ErrorCode=-1}
     - {api: DescribeAcls|CreateAcls|DeleteAcls, case: "* zero", kafka: outcome=connection closed}
     - {api: CreateAcls|AlterUserScramCredentials|AlterClientQuotas, field: "*ErrorCode", kafka: "*ErrorCode=-1"}

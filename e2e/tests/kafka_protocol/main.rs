@@ -4,7 +4,7 @@
 //! `requests.yaml` has a valid request for each API, from which `case.rs` generates the cases.
 //! `recorded/` has Kafka's responses, and `differences.yaml` the permitted differences.
 //! `HEADWATER_APIS=Fetch,Produce` runs only these APIs. `HEADWATER_BLESS=1` makes the tests in
-//! `long` record Kafka's responses again.
+//! `long` record Kafka's responses again. `missing.rs` lists what only Kafka offers.
 #![allow(clippy::print_stderr, reason = "tests print their progress")]
 
 mod api;
@@ -15,6 +15,7 @@ mod codec;
 mod comparison;
 mod connection;
 mod consumer;
+mod missing;
 mod observation;
 mod pattern;
 mod recorded;

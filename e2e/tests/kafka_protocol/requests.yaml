@@ -10,6 +10,31 @@
       values:
         /ClientSoftwareName: [two words, -leading]
 
+- api: DescribeTopicPartitions
+  versions: "0"
+  varies: [TopicId]
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body: {Topics: [{Name: $topic}]}
+      values:
+        /Topics/0/Name: [".", "..", a b, a/b, é, "$length:249", "$length:250", __consumer_offsets]
+        /ResponsePartitionLimit: [1, 2]
+    - name: cursor
+      states: [shared-topic]
+      body: {Topics: [{Name: written}, {Name: $topic}], ResponsePartitionLimit: 2, Cursor: {TopicName: $topic, PartitionIndex: 1}}
+      values:
+        /ResponsePartitionLimit: [3]
+        /Cursor/TopicName: [written]
+        /Cursor/PartitionIndex: [2]
+      # Kafka's next cursor overflows to a negative partition.
+      skip: &overflow [Cursor.PartitionIndex maximum]
+    - name: all topics
+      states: [shared-topic]
+      body: {ResponsePartitionLimit: 2, Cursor: {TopicName: $topic, PartitionIndex: 1}}
+      values:
+        /Cursor/TopicName: [t, written, z]
+      skip: *overflow
+
 - api: Metadata
   versions: 0-12
   varies: [ClusterId, ControllerId, TopicId]
@@ -128,19 +153,19 @@
         /Topics/0/Partitions/0/FetchOffset: [1, 3, 4]
 
 - api: ListOffsets
-  versions: 1-10
+  versions: 1-11
   requests:
     - states: [shared-topic, missing-topic, wrong-broker]
       body: {ReplicaId: -1, TimeoutMs: 60000, Topics: [{Name: $topic, Partitions: [{Timestamp: -1}]}]}
       values:
         /IsolationLevel: [1]
-        /Topics/0/Partitions/0/Timestamp: [-2, -3, -4, -5, -6, 1700000000001, 1700000000020, 1700000000021]
+        /Topics/0/Partitions/0/Timestamp: [-2, -3, -4, -5, -6, -7, 1700000000001, 1700000000020, 1700000000021]
     - name: empty partition
       states: [shared-topic]
       body: {ReplicaId: -1, Topics: [{Name: $topic, Partitions: [{PartitionIndex: 1, Timestamp: -1}]}]}
       values_only: true
       values:
-        /Topics/0/Partitions/0/Timestamp: [-2, -3, -4, -5, 0]
+        /Topics/0/Partitions/0/Timestamp: [-2, -3, -4, -5, -6, 0]
 
 - api: OffsetForLeaderEpoch
   versions: 2-4

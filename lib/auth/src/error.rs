@@ -5,6 +5,11 @@
 pub enum AuthError {
     #[error("the credential is malformed: {0}")]
     Malformed(&'static str),
+    #[error(
+        "the login has {bytes} bytes, and the limit is {}; use a shorter credential, such as a token with fewer groups",
+        crate::CREDENTIAL_BYTES_MAX
+    )]
+    TooLarge { bytes: usize },
     /// Does not reveal whether the user exists.
     #[error("the user name or the password is wrong")]
     WrongPassword,

@@ -29,7 +29,7 @@ pub const CREDENTIAL_BYTES_MAX: usize = 15 << 10;
 
 fn text(bytes: &[u8]) -> Result<&str, AuthError> {
     if bytes.len() > CREDENTIAL_BYTES_MAX {
-        return Err(AuthError::Malformed("it is larger than 15 KiB"));
+        return Err(AuthError::TooLarge { bytes: bytes.len() });
     }
     str::from_utf8(bytes).map_err(|_| AuthError::Malformed("it is not UTF-8"))
 }

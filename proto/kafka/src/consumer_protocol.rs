@@ -1,8 +1,8 @@
 //! The consumer protocol: messages that group members exchange through the broker, which treats
 //! them as opaque.
 //!
-//! Describing a group needs its subscriptions and assignments, so both can be decoded here. An
-//! assignment can also be encoded, to present a consumer of another protocol to Kafka's tools.
+//! Describing a group needs its subscriptions and assignments, so both can be decoded here. They
+//! can also be encoded, to present a consumer of another protocol to Kafka's tools.
 
 use bytes::Bytes;
 
@@ -21,6 +21,11 @@ impl ConsumerProtocolSubscription {
     pub fn read(metadata: Bytes) -> Result<ConsumerProtocolSubscription, CodecError> {
         read_versioned(metadata)
     }
+
+    /// Encodes the subscription in version 0, which every consumer can read.
+    pub fn write(mut self) -> Result<Bytes, CodecError> {
+        write_version_0(&mut self)
+    }
 }
 
 impl ConsumerProtocolAssignment {
@@ -31,13 +36,18 @@ impl ConsumerProtocolAssignment {
 
     /// Encodes the assignment in version 0, which every consumer can read.
     pub fn write(mut self) -> Result<Bytes, CodecError> {
-        let version = 0;
-        let mut writer = Writer::new(version, false);
-        let wire: &mut dyn Wire = &mut writer;
-        wire.field("version", &mut version.clone())?;
-        self.visit(wire)?;
-        Ok(writer.parts().concat().into())
+        write_version_0(&mut self)
     }
+}
+
+/// Encodes a message, prefixed with its version.
+fn write_version_0(message: &mut dyn Field) -> Result<Bytes, CodecError> {
+    let mut version: i16 = 0;
+    let mut writer = Writer::new(version, false);
+    let wire: &mut dyn Wire = &mut writer;
+    wire.field("version", &mut version)?;
+    message.visit(wire)?;
+    Ok(writer.parts().concat().into())
 }
 
 /// Decodes a message that is prefixed with its version.

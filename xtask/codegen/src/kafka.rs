@@ -17,10 +17,10 @@ use self::definition::{Definition, Versions};
 const DEFINITIONS: &str = "proto/kafka/definitions";
 
 /// The supported APIs and their version ranges.
-const SUPPORTED_APIS: [(&str, i16, i16); 62] = [
+const SUPPORTED_APIS: [(&str, i16, i16); 63] = [
     ("Produce", 3, 13),
     ("Fetch", 4, 18),
-    ("ListOffsets", 1, 10),
+    ("ListOffsets", 1, 11),
     ("Metadata", 0, 12),
     ("OffsetCommit", 2, 10),
     ("OffsetFetch", 1, 10),
@@ -73,6 +73,7 @@ const SUPPORTED_APIS: [(&str, i16, i16); 62] = [
     ("ConsumerGroupHeartbeat", 0, 1),
     ("ConsumerGroupDescribe", 0, 1),
     ("ListConfigResources", 0, 1),
+    ("DescribeTopicPartitions", 0, 0),
     ("ShareGroupHeartbeat", 1, 1),
     ("ShareGroupDescribe", 1, 1),
     ("ShareFetch", 1, 2),

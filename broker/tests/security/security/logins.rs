@@ -113,6 +113,39 @@ async fn a_wrong_credential_never_falls_back_to_anonymous() {
 }
 
 #[tokio::test]
+async fn a_kafka_login_that_is_too_large_is_rejected_and_audited_with_its_size() {
+    let cluster = start(&[]).await;
+    let address = cluster.brokers[0].broker.kafka_address().unwrap();
+    let assert_audited = |expected: &str| {
+        let log = std::fs::read_to_string(cluster.files.path("audit.log")).unwrap();
+        assert!(log.lines().last().unwrap().contains(expected), "{log}");
+    };
+    // The broker decodes the smallest of these requests, and discards the others.
+    for kilobytes in [16, 18, 400] {
+        let mut kafka = connect_kafka(address).await;
+        let login = Login::Token("x".repeat(kilobytes * 1_000));
+        let (code, message) = kafka.log_in(&login).await.unwrap_err();
+        assert_eq!(code, SASL_AUTHENTICATION_FAILED, "{message}");
+        // The size includes less than 100 bytes around the token.
+        let size = format!("the login has {kilobytes}0");
+        assert!(
+            message.contains(&size) && message.contains("the limit is 15360"),
+            "{message}"
+        );
+        assert_audited(&size);
+        assert_eq!(kafka.topics().await, None);
+    }
+
+    // After a handshake of version 0, a message is only prefixed with its length.
+    let mut kafka = connect_kafka(address).await;
+    let handshake = kafka::SaslHandshakeRequest::default().with_mechanism("OAUTHBEARER".into());
+    assert_eq!(kafka.call(0, &handshake).await.error_code, 0);
+    kafka.stream.write_u32(18_000).await.unwrap();
+    closed(&mut kafka.stream).await;
+    assert_audited("the login has 18000 bytes");
+}
+
+#[tokio::test]
 async fn the_previous_password_works_for_as_long_as_it_is_kept() {
     let cluster = start(&[]).await;
     let mut open = cluster.kafka(0, &ALICE).await;

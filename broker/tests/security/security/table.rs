@@ -181,6 +181,10 @@ fn kafka_needs(api: ApiKey) -> Forms {
             (Listing, &[(Describe, Topic)]),
             (FirstUse, &[(Describe, Topic), (Create, Topic)]),
         ],
+        DescribeTopicPartitions => &[
+            (Plain, &[(Describe, Topic)]),
+            (Listing, &[(Describe, Topic)]),
+        ],
         ListOffsets | OffsetForLeaderEpoch => &[(Plain, &[(Describe, Topic)])],
         FindCoordinator => &[
             (Plain, &[(Describe, Group)]),

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::mutated;
-use crate::AuthError::{Impersonation, Malformed};
+use crate::AuthError::{Impersonation, Malformed, TooLarge};
 use crate::CREDENTIAL_BYTES_MAX;
 use crate::sasl::{parse_bearer, parse_plain};
 
@@ -17,15 +17,11 @@ fn a_plain_authorization_id_must_be_empty_or_the_user() {
 #[test]
 fn malformed_plain_messages_are_rejected() {
     let long = format!("\0alice\0{}", "x".repeat(CREDENTIAL_BYTES_MAX));
-    for message in [
-        b"",
-        &b"alice\0x"[..],
-        b"\0alice\0x\0",
-        b"\0alice\0\xff",
-        long.as_bytes(),
-    ] {
+    for message in [b"", &b"alice\0x"[..], b"\0alice\0x\0", b"\0alice\0\xff"] {
         assert!(matches!(parse_plain(message), Err(Malformed(_))));
     }
+    let bytes = long.len();
+    assert_eq!(parse_plain(long.as_bytes()), Err(TooLarge { bytes }));
 }
 
 #[test]

@@ -248,10 +248,12 @@ fn malformed_tokens_are_rejected() {
         format!("{valid}=="),
         format!("e30.{}.", encode(nested)),
         sign(1, &header(), &json!([])),
-        sign(1, &header(), &with(claims(), "x", "x".repeat(12_000))),
     ] {
         assert!(matches!(verify(&token), Err(Malformed(_))), "{token}");
     }
+    let large = sign(1, &header(), &with(claims(), "x", "x".repeat(12_000)));
+    let bytes = large.len();
+    assert_eq!(verify(&large).err(), Some(AuthError::TooLarge { bytes }));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use bytes_utils::Str;
 use crate::error::CodecError;
 use crate::wire::{Field, Wire};
 
-/// `ListOffsetsRequest`, versions 1 to 10.
+/// `ListOffsetsRequest`, versions 1 to 11.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct ListOffsetsRequest {
     /// The broker ID of the requester, or -1 if this request is being made by a normal consumer.
@@ -90,7 +90,7 @@ impl Field for ListOffsetsPartition {
     }
 }
 
-/// `ListOffsetsResponse`, versions 1 to 10.
+/// `ListOffsetsResponse`, versions 1 to 11.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct ListOffsetsResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota

@@ -32,6 +32,7 @@ pub mod describe_log_dirs;
 pub mod describe_producers;
 pub mod describe_quorum;
 pub mod describe_share_group_offsets;
+pub mod describe_topic_partitions;
 pub mod describe_transactions;
 pub mod describe_user_scram_credentials;
 pub mod elect_leaders;
@@ -110,6 +111,9 @@ pub use describe_producers::{DescribeProducersRequest, DescribeProducersResponse
 pub use describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse};
 pub use describe_share_group_offsets::{
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse,
+};
+pub use describe_topic_partitions::{
+    DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
 };
 pub use describe_transactions::{DescribeTransactionsRequest, DescribeTransactionsResponse};
 pub use describe_user_scram_credentials::{
@@ -211,6 +215,7 @@ pub enum ApiKey {
     ConsumerGroupHeartbeat = 68,
     ConsumerGroupDescribe = 69,
     ListConfigResources = 74,
+    DescribeTopicPartitions = 75,
     ShareGroupHeartbeat = 76,
     ShareGroupDescribe = 77,
     ShareFetch = 78,
@@ -222,7 +227,7 @@ pub enum ApiKey {
 
 impl ApiKey {
     /// All supported APIs.
-    pub const ALL: [ApiKey; 62] = [
+    pub const ALL: [ApiKey; 63] = [
         ApiKey::Produce,
         ApiKey::Fetch,
         ApiKey::ListOffsets,
@@ -278,6 +283,7 @@ impl ApiKey {
         ApiKey::ConsumerGroupHeartbeat,
         ApiKey::ConsumerGroupDescribe,
         ApiKey::ListConfigResources,
+        ApiKey::DescribeTopicPartitions,
         ApiKey::ShareGroupHeartbeat,
         ApiKey::ShareGroupDescribe,
         ApiKey::ShareFetch,
@@ -292,7 +298,7 @@ impl ApiKey {
         match self {
             ApiKey::Produce => 3..=13,
             ApiKey::Fetch => 4..=18,
-            ApiKey::ListOffsets => 1..=10,
+            ApiKey::ListOffsets => 1..=11,
             ApiKey::Metadata => 0..=12,
             ApiKey::OffsetCommit => 2..=10,
             ApiKey::OffsetFetch => 1..=10,
@@ -345,6 +351,7 @@ impl ApiKey {
             ApiKey::ConsumerGroupHeartbeat => 0..=1,
             ApiKey::ConsumerGroupDescribe => 0..=1,
             ApiKey::ListConfigResources => 0..=1,
+            ApiKey::DescribeTopicPartitions => 0..=0,
             ApiKey::ShareGroupHeartbeat => 1..=1,
             ApiKey::ShareGroupDescribe => 1..=1,
             ApiKey::ShareFetch => 1..=2,
@@ -413,6 +420,7 @@ impl ApiKey {
             ApiKey::ConsumerGroupHeartbeat => version >= 0,
             ApiKey::ConsumerGroupDescribe => version >= 0,
             ApiKey::ListConfigResources => version >= 0,
+            ApiKey::DescribeTopicPartitions => version >= 0,
             ApiKey::ShareGroupHeartbeat => version >= 0,
             ApiKey::ShareGroupDescribe => version >= 0,
             ApiKey::ShareFetch => version >= 0,

@@ -156,6 +156,7 @@ messages! {
     ListTransactions: ListTransactionsRequest, ListTransactionsResponse;
     ConsumerGroupHeartbeat: ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse;
     ConsumerGroupDescribe: ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse;
+    DescribeTopicPartitions: DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse;
     DescribeCluster: DescribeClusterRequest, DescribeClusterResponse;
     ElectLeaders: ElectLeadersRequest, ElectLeadersResponse;
     AlterPartitionReassignments: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
@@ -199,6 +200,7 @@ proptest! {
                     (ApiKey::OffsetCommit | ApiKey::OffsetFetch, 10)
                         | (ApiKey::ShareFetch | ApiKey::ShareAcknowledge, 2)
                         | (ApiKey::DescribeShareGroupOffsets, 1)
+                        | (ApiKey::ListOffsets, 11)
                 ) {
                     compare_both(api, version, &entropy);
                 }

@@ -19,6 +19,7 @@ mod limits;
 mod nearest;
 mod next_offset;
 mod offsets_topic;
+mod pending_upload;
 mod pipelined;
 mod producers;
 mod raw;
@@ -27,6 +28,7 @@ mod share_groups;
 mod stalled_offsets;
 mod timestamps;
 mod topic_ids;
+mod topic_partitions;
 mod topic_settings;
 mod user_reports;
 

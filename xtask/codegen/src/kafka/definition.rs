@@ -89,7 +89,8 @@ impl Definition {
 fn rename_shared(fields: &mut [Field], others: &[Field]) {
     for field in fields.iter_mut().filter(|field| !field.fields.is_empty()) {
         if has_kind(others, &field.kind) {
-            field.kind = field.kind.replace("[]", "[]Requested");
+            let name_start = field.kind.rfind(']').map_or(0, |bracket| bracket + 1);
+            field.kind.insert_str(name_start, "Requested");
         }
         rename_shared(&mut field.fields, others);
     }

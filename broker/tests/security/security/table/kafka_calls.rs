@@ -160,6 +160,13 @@ pub(super) async fn call(
             &names.topic
         ),
         Metadata => send!(12, kafka_metadata(&names.topic)),
+        DescribeTopicPartitions if form == Form::Listing => {
+            send!(0, DescribeTopicPartitionsRequest::default(), &names.topic)
+        }
+        DescribeTopicPartitions => {
+            let topic = new!(describe_topic_partitions_request::TopicRequest { name: topic });
+            send!(0, new!(DescribeTopicPartitionsRequest { topics: [topic] }))
+        }
         ListOffsets => {
             let partition = new!(list_offsets_request::ListOffsetsPartition { timestamp: -1 });
             let topic = new!(list_offsets_request::ListOffsetsTopic {

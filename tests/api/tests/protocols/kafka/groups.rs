@@ -3,14 +3,17 @@
 
 use std::time::Duration;
 
+use bytes::Buf as _;
+use headwater_api_tests::groups::{Member, open};
 use headwater_wait::{Wait, observe};
 use kafka_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use kafka_protocol::messages::{
-    ConsumerGroupDescribeRequest, ConsumerGroupHeartbeatRequest, GroupId, OffsetCommitRequest,
-    OffsetFetchRequest,
+    ConsumerGroupDescribeRequest, ConsumerGroupHeartbeatRequest, ConsumerProtocolSubscription,
+    DescribeGroupsRequest, GroupId, OffsetCommitRequest, OffsetFetchRequest,
 };
+use kafka_protocol::protocol::Decodable as _;
 
 use super::configs::{SET, alter};
 use super::{Client, LISTEN, start, topic_name};
@@ -118,4 +121,37 @@ async fn a_live_group_loses_its_offsets_in_a_topic_that_it_has_left() {
         })
     })
     .await;
+}
+
+/// Decodes the subscription of a group's only member, as the admin clients of Kafka do.
+async fn subscribed_topics(kafka: &mut Client, group: &'static str) -> Vec<String> {
+    let request = DescribeGroupsRequest::default().with_groups(vec![GroupId(group.into())]);
+    let described = kafka.call(5, &request).await;
+    let mut metadata = described.groups[0].members[0].member_metadata.clone();
+    assert!(!metadata.is_empty(), "{described:?}");
+    let version = metadata.get_i16();
+    let subscription = ConsumerProtocolSubscription::decode(&mut metadata, version).unwrap();
+    subscription
+        .topics
+        .iter()
+        .map(|it| it.to_string())
+        .collect()
+}
+
+/// Kafka describes no such members with this API, so the expected value is that of a classic member.
+#[tokio::test]
+async fn describe_groups_has_the_subscriptions_of_consumer_protocol_and_grpc_members() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    for topic in ["new", "shop/orders", "logs-1"] {
+        harness.create(topic, 1).await;
+    }
+    join(&mut kafka).await;
+    assert_eq!(subscribed_topics(&mut kafka, "billing").await, ["new"]);
+
+    let mut subscription = open("audit", &["shop/orders", "absent"]);
+    subscription.pattern = "logs-.*".to_owned();
+    let mut member = Member::join(&harness, subscription).await.unwrap();
+    member.receive_until(|it| it.positions.len() == 2).await;
+    let topics = subscribed_topics(&mut kafka, "audit").await;
+    assert_eq!(topics, ["absent", "logs-1", "shop.orders"]);
 }
