@@ -176,7 +176,7 @@ pub fn reserved_setting(key: &str) -> Option<&'static str> {
         ("mirror", "sources_dir") => "the operator mounts the sources of Mirrors there",
         ("rack", _) => "the operator takes it from the zone of the node",
         ("tls", _) | ("security", "login") => "it is derived from spec.security",
-        ("tier", "url" | "credentials_dir") => "it is derived from spec.tier",
+        ("tier", "url" | "transfer_url" | "credentials_dir") => "it is derived from spec.tier",
         (
             "topics",
             "partitions"

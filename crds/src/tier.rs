@@ -22,6 +22,7 @@ use crate::settings::{AMOUNT_MAX, TIME};
     validation = Rule::new("self.backend == 's3' || !has(self.region)").message("spec.tier.region is for backend s3 only; remove it"),
     validation = Rule::new("self.backend == 's3' || !(has(self.kmsKey) || has(self.storageClass) || has(self.addressing))").message("spec.tier.kmsKey, storageClass and addressing are for backend s3 only; remove them"),
     validation = Rule::new("!has(self.addressing) || self.addressing == 'path' || (!self.bucket.contains('.') && !(has(self.endpoint) && self.endpoint.matches('^https?://([[]|[0-9.]+([:/]|$))')))").message("spec.tier.addressing virtual needs a bucket without `.`, and an endpoint with a host name; use path"),
+    validation = Rule::new("!has(self.addressing) || self.addressing == 'path' || !has(self.transferBucket) || !self.transferBucket.contains('.')").message("spec.tier.addressing virtual needs a transferBucket without `.`; use path"),
     validation = Rule::new("self.backend == 'azblob' || !has(self.account)").message("spec.tier.account is for backend azblob only; remove it"),
     validation = Rule::new("self.backend != 'azblob' || has(self.account) || has(self.credentialsSecret)").message("spec.tier.account is required for backend azblob without credentialsSecret: the \
          storage account cannot be determined otherwise")
@@ -35,6 +36,15 @@ pub struct TierSpec {
         regex(pattern = r"^[a-z0-9][a-z0-9._-]*[a-z0-9]$")
     )]
     pub bucket: String,
+    /// A second bucket, for the short-lived objects of topics that replicate through the bucket.
+    /// It should have neither versioning nor soft deletion. It uses the same prefix, endpoint,
+    /// region, key and credentials. Defaults to `bucket`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(
+        length(min = 3, max = 222),
+        regex(pattern = r"^[a-z0-9][a-z0-9._-]*[a-z0-9]$")
+    )]
+    pub transfer_bucket: Option<String>,
     /// Prefix of all object keys, such as `headwater/prod`, without a leading or trailing slash.
     /// Several clusters may share a prefix, because each uses its own keys under it. Defaults to no
     /// prefix.
@@ -70,7 +80,7 @@ pub struct TierSpec {
     /// to the store's standard class.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64), regex(pattern = r"^[A-Z0-9_-]+$"))]
-    #[x_kube(validation = Rule::new("!(self in ['GLACIER', 'DEEP_ARCHIVE'])").message("spec.tier.storageClass must be readable without a restore; use GLACIER_IR or STANDARD_IA"))]
+    #[x_kube(validation = Rule::new("!(self in ['GLACIER', 'DEEP_ARCHIVE'])").message("spec.tier.storageClass must be readable without a restore; use GLACIER_IR if the retention exceeds 90 days, or STANDARD_IA if it exceeds 30"))]
     pub storage_class: Option<String>,
     /// `path` puts the bucket into the path of a request, and `virtual` into its host name. Valid only
     /// for `s3`. Defaults to `path`.
@@ -134,7 +144,16 @@ impl fmt::Display for TierBackend {
 impl TierSpec {
     /// Returns the broker's `tier.url`, which contains no credentials.
     pub fn url(&self) -> String {
-        let mut url = format!("{}://{}", self.backend, self.bucket);
+        self.url_of(&self.bucket)
+    }
+
+    /// Returns the broker's `tier.transfer_url`, if there is a second bucket.
+    pub fn transfer_url(&self) -> Option<String> {
+        self.transfer_bucket.as_deref().map(|it| self.url_of(it))
+    }
+
+    fn url_of(&self, bucket: &str) -> String {
+        let mut url = format!("{}://{bucket}", self.backend);
         if let Some(prefix) = &self.prefix {
             url.push('/');
             url.push_str(prefix);

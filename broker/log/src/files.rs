@@ -106,6 +106,22 @@ pub(crate) fn parse_offset(digits: &str) -> Option<Offset> {
     Offset::from_i64(digits.parse().ok()?)
 }
 
+/// Whether a log writes a file of this name into its directory, even temporarily.
+pub(crate) fn is_log_file(name: &str) -> bool {
+    let is_complete = |name: &str| {
+        let numbered = parse_name(name).map(|(_, extension)| extension);
+        let compacted = || SegmentName::parse_compacted(name).map(|(_, extension)| extension);
+        match numbered.or_else(compacted) {
+            Some(it) => [LOG, INDEX, TIME_INDEX, ABORTS, PRODUCERS].contains(&it),
+            None => [EPOCHS, APPEND_TIMES, START, STATE, COMPACTION].contains(&name),
+        }
+    };
+    match name.rsplit_once('.') {
+        Some((stem, TEMPORARY)) => is_complete(stem) || parse_offset(stem).is_some(),
+        _ => is_complete(name),
+    }
+}
+
 /// Reads a whole small file. Returns `None` if it is absent or larger than
 /// [`SMALL_FILE_BYTES_MAX`].
 pub(crate) fn read_small(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>, LogError> {
@@ -237,7 +253,7 @@ impl PartitionFiles {
                 (COMPACTION, _) => names.has_compaction = true,
                 (_, Some((base, LOG))) => names.segments.push(SegmentName::appended(base)),
                 (_, Some((offset, PRODUCERS))) => names.producer_snapshots.push(offset),
-                _ if name.ends_with(".tmp") => names.temporary.push(name),
+                _ if name.ends_with(".tmp") && is_log_file(&name) => names.temporary.push(name),
                 _ => match SegmentName::parse_compacted(&name) {
                     Some((segment, LOG)) => names.segments.push(segment),
                     Some((segment, INDEX | TIME_INDEX | ABORTS)) => {

@@ -16,7 +16,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 /// Extension of an incomplete directory. A later seeding replaces it.
-const STAGING_EXTENSION: &str = "seed";
+pub(crate) const STAGING_EXTENSION: &str = "seed";
 
 /// The initial state of a log whose records are all in the tier.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -4,16 +4,20 @@
 //! durable, and then unlinked in bounded steps. After a crash, the deletion resumes at the next
 //! startup. The same applies to a replica that was moved to other brokers, under the name
 //! `topics/<uuid>.<partition>.deleted`. The caller can [postpone](Trash::keep) the unlinking of such a
-//! directory. An unknown directory is moved to `quarantine/` and never deleted by the broker: it may
-//! be the last copy of a user's data.
+//! directory. The directory of an unknown topic is moved to `quarantine/` and never deleted by the
+//! broker: it may be the last copy of a user's data. Entries with foreign names are left alone.
 //!
 //! Files are unlinked only after this process has synced the rename, because an earlier process may
 //! have been killed before its own sync. A power loss could otherwise undo the rename, and keep
 //! only some of the unlinks.
 
+mod removal;
+
 use crate::disk::create_dir_all_synced;
 use crate::files::{TOPICS_DIR, partition_dir};
+use crate::layout::PathKind;
 use crate::{Disk, LogEnv, LogError, PartitionKey};
+use removal::{empty_dir, remove_emptied, remove_replica_dir};
 use std::collections::{HashSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -21,6 +25,10 @@ use uuid::Uuid;
 
 const QUARANTINE_DIR: &str = "quarantine";
 const DELETED_SUFFIX: &str = ".deleted";
+/// Name of a replica's deleted directory inside an earlier one that is still kept.
+pub(crate) const LATER_COPY: &str = "later";
+/// Size of the reads with which a file is copied to another file system.
+const COPY_CHUNK_BYTES: usize = 1 << 20;
 
 /// The state, according to the metadata, of a topic that has a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +64,7 @@ pub struct Trash {
 
 impl Trash {
     /// Scans the topic directories at startup: resumes deletions, deletes topics marked as deleted
-    /// and quarantines unknown entries. Returns the newly quarantined names. Call this before
+    /// and quarantines unknown ones. Returns the newly quarantined names. Call this before
     /// opening any log.
     pub fn open(
         env: LogEnv,
@@ -77,7 +85,10 @@ impl Trash {
             .list(topics)
             .map_err(io_error("list", topics))?;
         for (name, is_dir) in names {
-            match Entry::parse(&name).filter(|_| is_dir) {
+            match Entry::parse(&name) {
+                None => {}
+                // The file would be in the way of a directory of that name.
+                Some(_) if !is_dir => quarantined.push(name),
                 Some(Entry::DeletedTopic(topic)) => trash.queue_topic(topic)?,
                 Some(Entry::DeletedReplica(key)) => trash.queue_replica(key)?,
                 Some(Entry::Topic(topic)) => match disposition(topic) {
@@ -85,7 +96,6 @@ impl Trash {
                     TopicDisposition::Delete => trash.delete(topic)?,
                     TopicDisposition::Unknown => quarantined.push(name),
                 },
-                None => quarantined.push(name),
             }
         }
         quarantined
@@ -128,14 +138,14 @@ impl Trash {
         }
         if self.replicas.contains(&key) {
             // An earlier deletion of this replica is still pending: finish it.
-            remove_dir(disk, &deleted, &mut { usize::MAX })?;
+            remove_replica_dir(disk, &deleted, usize::MAX)?;
             self.replicas.retain(|it| *it != key);
         }
         if self.kept.contains(&key) {
             // An earlier deleted copy of this replica is still being kept, and may have more
             // records than this copy. Keep both, by moving this copy's directory into the earlier
             // one.
-            let name = unused_name(disk, &deleted, "later")?;
+            let name = unused_name(disk, &deleted, LATER_COPY)?;
             disk.rename(&dir, &deleted.join(name))
                 .map_err(io_error("rename", &dir))?;
             disk.sync_dir(&deleted)
@@ -217,7 +227,7 @@ impl Trash {
     fn remove_topic_dir_if_empty(&self, topic: Uuid) -> Result<(), LogError> {
         let disk = &*self.env.disk;
         let topics = Path::new(TOPICS_DIR);
-        // Fails if other partitions remain.
+        // Fails if other partitions remain, or if it is a link, which a later replica should use too.
         if disk.remove_dir(&topic_dir(topic)).is_ok() {
             disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         }
@@ -256,7 +266,7 @@ impl Trash {
         assert!(files_max > 0, "a step must unlink at least one file");
         if let Some(key) = self.replicas.front() {
             let dir = deleted_replica_dir(*key);
-            if remove_dir(&*self.env.disk, &dir, &mut { files_max })? {
+            if remove_replica_dir(&*self.env.disk, &dir, files_max)? {
                 self.replicas.pop_front();
             }
             return Ok(TrashStep {
@@ -270,7 +280,7 @@ impl Trash {
         let dir = deleted_dir(topic);
         let disk = &*self.env.disk;
         let exists = disk.exists(&dir).map_err(io_error("stat", &dir))?;
-        if exists && !empty_dir(disk, &dir, &mut { files_max })? {
+        if exists && !empty_dir(disk, &dir, PathKind::Topic, files_max)? {
             return Ok(TrashStep {
                 finished_topic: None,
                 has_more: true,
@@ -280,7 +290,7 @@ impl Trash {
         // directory makes the next startup resume the deletion.
         self.env.marks.remove_topic(topic)?;
         if exists {
-            disk.remove_dir(&dir).map_err(io_error("remove", &dir))?;
+            remove_emptied(disk, &dir).map_err(io_error("remove", &dir))?;
         }
         let topics = Path::new(TOPICS_DIR);
         disk.sync_dir(topics).map_err(io_error("sync", topics))?;
@@ -310,7 +320,8 @@ impl Trash {
 }
 
 /// Keeps a partition's files in quarantine as hard links, so that they outlast their deletion from the
-/// log. Does nothing if the partition has no directory. A repeated call completes an interrupted one.
+/// log. Files on another file system are copied. Does nothing if the partition has no directory. A
+/// repeated call completes an interrupted one.
 pub fn link_into_quarantine(
     disk: &dyn Disk,
     key: PartitionKey,
@@ -326,10 +337,26 @@ pub fn link_into_quarantine(
     for (name, _) in names.iter().filter(|(_, is_dir)| !is_dir) {
         match disk.link(&from.join(name), &to.join(name)) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            Err(error) if error.kind() == io::ErrorKind::CrossesDevices => {
+                copy(disk, &from.join(name), &to.join(name)).map_err(io_error("copy to", &to))?;
+            }
             linked => linked.map_err(io_error("link", &to))?,
         }
     }
     disk.sync_dir(&to).map_err(io_error("sync", &to))
+}
+
+/// Copies a file. The copy gets its name only when it is complete and synced.
+fn copy(disk: &dyn Disk, from: &Path, to: &Path) -> io::Result<()> {
+    let temporary = to.with_file_name("copy.tmp");
+    let source = disk.open(from, false)?;
+    let copy = disk.open(&temporary, true)?;
+    copy.truncate(0)?;
+    for position in (0..source.len()?).step_by(COPY_CHUNK_BYTES) {
+        copy.write_at(&[&source.read_vec(COPY_CHUNK_BYTES, position)?], position)?;
+    }
+    copy.sync()?;
+    disk.rename(&temporary, to)
 }
 
 /// Returns the names of all quarantined entries, for the health report.
@@ -343,14 +370,14 @@ pub fn quarantined(disk: &dyn Disk) -> Result<Vec<String>, LogError> {
 }
 
 /// A recognized name in the topics directory.
-enum Entry {
+pub(crate) enum Entry {
     Topic(Uuid),
     DeletedTopic(Uuid),
     DeletedReplica(PartitionKey),
 }
 
 impl Entry {
-    fn parse(name: &str) -> Option<Entry> {
+    pub(crate) fn parse(name: &str) -> Option<Entry> {
         let deleted = name.strip_suffix(DELETED_SUFFIX);
         let (uuid, index) = match deleted.and_then(|deleted| deleted.split_once('.')) {
             Some((uuid, index)) => (uuid, Some(index.parse().ok()?)),
@@ -397,40 +424,6 @@ fn unused_name(disk: &dyn Disk, dir: &Path, name: &str) -> Result<String, LogErr
         unique = format!("{name}.{number}");
     }
     Ok(unique)
-}
-
-/// Recursively removes a directory, if it exists, and returns whether it is gone. Each removed
-/// entry inside `dir` decrements `budget`, and the work stops when `budget` is 0.
-fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
-    if disk.exists(dir).map_err(io_error("stat", dir))? {
-        if !empty_dir(disk, dir, budget)? {
-            return Ok(false);
-        }
-        disk.remove_dir(dir).map_err(io_error("remove", dir))?;
-    }
-    Ok(true)
-}
-
-/// Removes a directory's contents, decrementing `budget` for each entry and stopping when it is 0.
-/// Returns whether the directory is now empty.
-fn empty_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
-    for (name, is_dir) in disk.list(dir).map_err(io_error("list", dir))? {
-        let path = dir.join(name);
-        if is_dir && !empty_dir(disk, &path, budget)? {
-            return Ok(false);
-        }
-        let Some(remaining) = budget.checked_sub(1) else {
-            return Ok(false);
-        };
-        *budget = remaining;
-        let removed = if is_dir {
-            disk.remove_dir(&path)
-        } else {
-            disk.remove_file(&path)
-        };
-        removed.map_err(io_error("remove", &path))?;
-    }
-    Ok(true)
 }
 
 fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LogError {

@@ -257,6 +257,10 @@ pub(super) fn copy_metadata(dir: &Path, to: &Path) -> std::io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(dir.join("metadata"))? {
         let entry = entry?;
+        // The broker has only files there. A directory is foreign, such as `lost+found`.
+        if entry.path().is_dir() {
+            continue;
+        }
         let copy = to.join(entry.file_name());
         fs::copy(entry.path(), &copy)?;
         File::open(copy)?.sync_all()?;

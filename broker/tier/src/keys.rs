@@ -133,6 +133,11 @@ pub fn transfer(cluster: Uuid, ObjectId { leader, sequence }: ObjectId) -> Strin
     format!("{prefix}{:020}-{sequence:020}", leader.epoch.0)
 }
 
+/// Whether a key, or a URL's path that ends with one, is that of a transfer object.
+pub fn is_transfer(path: &str) -> bool {
+    path.rsplit('/').nth(1) == Some("transfer")
+}
+
 /// Returns `None` for any key that [`transfer`] does not return.
 pub fn parse_transfer(cluster: Uuid, key: &str) -> Option<ObjectId> {
     let (broker, rest) = key

@@ -68,5 +68,6 @@ pub use state::{
 };
 pub use store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 pub use tier::{CacheLimits, Tier};
+pub use transfer::TransferStore;
 pub use upload::{SegmentSource, UploadJob, UploadedSegment};
 pub use verify::{ObjectProblem, ProblemKind, VerifyDepth};

@@ -8,6 +8,7 @@
 mod admin;
 mod checker;
 mod compaction;
+mod data_directory;
 mod disaster;
 mod failed_records;
 mod failover;
@@ -49,6 +50,7 @@ mod stale_isr;
 mod tier_owners;
 mod tls;
 mod topic_defaults;
+mod transfers;
 mod unclean;
 mod upgrade;
 mod voters;

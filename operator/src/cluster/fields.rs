@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use headwater_crds::ConfigText;
 
 /// Settings that the operator generates, and their source fields.
-const FIELDS: [(&str, &str); 13] = [
+const FIELDS: [(&str, &str); 14] = [
     ("memory.limit_bytes", "spec.resources.limits.memory"),
     ("tier.credentials_dir", "spec.tier.credentialsSecret"),
     ("tier.recovery_point", "spec.tier.recoveryPoint"),
+    ("tier.transfer_url", "spec.tier.transferBucket"),
     ("tier.url", "spec.tier"),
     ("topics.compression", "spec.topicDefaults.compression"),
     ("topics.durability", "spec.topicDefaults.durability"),

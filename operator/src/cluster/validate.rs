@@ -514,6 +514,7 @@ fn render_configuration(
     }
     if let Some(tier) = &spec.tier {
         keys.insert("tier.url", tier.url());
+        keys.extend(tier.transfer_url().map(|it| ("tier.transfer_url", it)));
         keys.extend(
             tier.recovery_point
                 .clone()

@@ -123,7 +123,8 @@ impl Finding {
                 "check the disk and bring all replicas in sync; the partition then repairs itself",
             );
         }
-        finding
+        let (partition, end) = (partition.to_string(), range.end.to_string());
+        finding.with_arguments([topic, "--partition", &partition, "--before", &end])
     }
 
     /// Returns the finding for a possible loss of records while the feature level is below

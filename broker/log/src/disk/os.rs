@@ -5,12 +5,14 @@
     reason = "the only module allowed to use the file system"
 )]
 
+mod links;
 #[cfg(target_os = "linux")]
 mod linux;
 mod syscalls;
 
 use super::release::Unlinked;
 use super::{Disk, DiskFile, DiskSpace, check_path};
+use crate::layout::PathKind;
 use bytes::Bytes;
 use rustix::buffer::spare_capacity;
 use rustix::fs::{FlockOperation, Mode, OFlags};
@@ -37,9 +39,11 @@ pub struct OsDisk {
 
 impl OsDisk {
     /// Opens a data directory, creating it if absent. Fails with `ResourceBusy` if another process
-    /// has it open.
+    /// has it open. Also fails if a symbolic link hides some of the broker's files, because its
+    /// target is missing.
     pub fn open(root: &Path) -> io::Result<OsDisk> {
         let root = create_root(root)?;
+        links::check_targets(&root, PathKind::Root)?;
         let lock = open_file(&root.join(LOCK_FILE), true)?;
         match retry_on_intr(|| rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)) {
             Ok(()) => Ok(OsDisk {
@@ -85,6 +89,7 @@ impl Drop for OsDisk {
 /// Durably creates the directory if absent and returns its absolute path.
 fn create_root(root: &Path) -> io::Result<PathBuf> {
     let root = std::path::absolute(root)?;
+    root.ancestors().try_for_each(links::check_target)?;
     let missing_count = root.ancestors().take_while(|dir| !dir.exists()).count();
     std::fs::create_dir_all(&root)?;
     // A new directory becomes durable when its parent is synced.
@@ -134,7 +139,9 @@ impl Disk for OsDisk {
             // Our names are all ASCII, so a lossy conversion only affects foreign files, which just
             // need to be listed.
             let name = entry.file_name().to_string_lossy().into_owned();
-            names.push((name, entry.file_type()?.is_dir()));
+            let file_type = entry.file_type()?;
+            let is_dir = file_type.is_dir() || (file_type.is_symlink() && entry.path().is_dir());
+            names.push((name, is_dir));
         }
         names.sort();
         Ok(names)
@@ -145,7 +152,7 @@ impl Disk for OsDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        std::fs::rename(self.resolve(from)?, self.resolve(to)?)
+        links::rename(&self.root, &self.resolve(from)?, &self.resolve(to)?)
     }
 
     fn link(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -169,6 +176,14 @@ impl Disk for OsDisk {
 
     fn remove_dir(&self, path: &Path) -> io::Result<()> {
         std::fs::remove_dir(self.resolve(path)?)
+    }
+
+    fn link_target(&self, path: &Path) -> Option<PathBuf> {
+        std::fs::read_link(self.resolve(path).ok()?).ok()
+    }
+
+    fn remove_link(&self, path: &Path) -> io::Result<()> {
+        links::remove(&self.resolve(path)?)
     }
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {

@@ -315,6 +315,10 @@ impl Disk for SimDisk {
         self.call(SimOp::Remove, path, |state| state.tree.remove_dir(path))
     }
 
+    fn link_target(&self, _: &Path) -> Option<PathBuf> {
+        None
+    }
+
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         self.call(SimOp::SyncDir, dir, |state| state.tree.sync_dir(dir))
     }

@@ -2,9 +2,10 @@
 
 use super::frame::{self, ALIGN_BYTES, BlockHeader, FrameHeader, HEADER_BYTES, Item, Run};
 use crate::files::{self, LOG};
+use crate::layout::is_number;
 use crate::{Disk, DiskFile, LogError, MarkState, MarkStore, PartitionKey};
 use headwater_record::Offset;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -51,7 +52,7 @@ pub(super) fn replay(
 ) -> Result<JournalReport, LogError> {
     let done = Path::new(DONE_DIR);
     let mut report = JournalReport::default();
-    remove_all(disk, done)?;
+    remove_replayed(disk, done, dir)?;
     let journals = list_journals(disk, dir)?;
     if journals.is_empty() {
         return Ok(report);
@@ -72,7 +73,7 @@ pub(super) fn replay(
         .map_err(LogError::io("rename", dir))?;
     let root = Path::new("");
     disk.sync_dir(root).map_err(LogError::io("sync", root))?;
-    remove_all(disk, done)?;
+    remove_replayed(disk, done, dir)?;
     Ok(report)
 }
 
@@ -86,11 +87,32 @@ pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogEr
     Ok(false)
 }
 
+/// Returns the partitions for which [`replay`] has data. Read-only.
+pub(super) fn partitions(disk: &dyn Disk, dir: &Path) -> Result<BTreeSet<PartitionKey>, LogError> {
+    let mut partitions = BTreeSet::new();
+    for blocks in list_journals(disk, dir)?.values() {
+        for frame in needed_frames(blocks)?.0 {
+            let (path, file) = blocks
+                .get(frame.block)
+                .expect("the frame was read from one of these blocks");
+            let bytes = read_frame(path, &**file, &frame)?;
+            for item in parse_frame_items(path, frame.position, &bytes)? {
+                if let Item::Run(run) = item {
+                    partitions.insert(run.key);
+                }
+            }
+            for key in &frame.forgotten_partitions {
+                partitions.remove(key);
+            }
+        }
+    }
+    Ok(partitions)
+}
+
 /// Returns the blocks of each journal in `dir`.
 fn list_journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>, LogError> {
     let mut journals: BTreeMap<String, Vec<Block>> = BTreeMap::new();
     for name in list(disk, dir)? {
-        // Names are `shard-<n>-<block>`. Any other file is skipped, and removed with the directory.
         let Some((journal, _)) = name.rsplit_once('-') else {
             continue;
         };
@@ -311,22 +333,41 @@ fn parse_frame_items(path: &Path, position: u64, frame: &[u8]) -> Result<Vec<Ite
     })
 }
 
+/// Returns the names of the blocks in `dir`, which are `shard-<n>-<block>`.
 fn list(disk: &dyn Disk, dir: &Path) -> Result<Vec<String>, LogError> {
+    let is_block = |name: &String| {
+        let numbers = name
+            .strip_prefix("shard-")
+            .and_then(|it| it.split_once('-'));
+        numbers.is_some_and(|(shard, block)| is_number(shard) && is_number(block))
+    };
     match disk.list(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
         listed => {
             let listed = listed.map_err(LogError::io("list", dir))?;
-            Ok(listed.into_iter().map(|(name, _)| name).collect())
+            let names = listed.into_iter().map(|(name, _)| name);
+            Ok(names.filter(is_block).collect())
         }
     }
 }
 
-fn remove_all(disk: &dyn Disk, dir: &Path) -> Result<(), LogError> {
-    for name in list(disk, dir)? {
-        files::remove(disk, &dir.join(name))?;
+/// Removes the directory `done` with its blocks. If it is a symbolic link or has foreign files, it
+/// is renamed back to `dir` instead, without the blocks.
+fn remove_replayed(disk: &dyn Disk, done: &Path, dir: &Path) -> Result<(), LogError> {
+    use io::ErrorKind::{DirectoryNotEmpty, NotADirectory, NotFound};
+    for name in list(disk, done)? {
+        files::remove(disk, &done.join(name))?;
     }
-    match disk.remove_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed.map_err(LogError::io("remove", dir)),
+    match disk.remove_dir(done) {
+        Err(error) if error.kind() == NotFound => Ok(()),
+        Err(error) if matches!(error.kind(), NotADirectory | DirectoryNotEmpty) => {
+            // A power loss must not bring some of the blocks back under the name that is replayed.
+            disk.sync_dir(done).map_err(LogError::io("sync", done))?;
+            disk.rename(done, dir)
+                .map_err(LogError::io("rename", done))?;
+            let root = Path::new("");
+            disk.sync_dir(root).map_err(LogError::io("sync", root))
+        }
+        removed => removed.map_err(LogError::io("remove", done)),
     }
 }

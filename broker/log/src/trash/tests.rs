@@ -338,25 +338,23 @@ fn an_open_file_of_a_deleted_topic_stays_readable() {
 }
 
 #[test]
-fn other_entries_are_quarantined_under_a_unique_name() {
+fn foreign_entries_stay_and_a_file_with_a_topics_name_is_quarantined_under_a_unique_name() {
     let disk = setup();
     let upper = format!("{:X}", Uuid::from_u128(0xabc).hyphenated());
-    for name in ["note", upper.as_str(), "x.deleted"] {
+    let id = Uuid::from_u128(0xdef).to_string();
+    for name in ["note", "lost+found/1", &upper, "x.deleted", &id] {
         disk.put(&Path::new(TOPICS_DIR).join(name), b"?");
     }
-    disk.put(&Path::new(QUARANTINE_DIR).join("note"), b"an earlier one");
+    let earlier = Path::new(QUARANTINE_DIR).join(&id);
+    disk.put(&earlier, b"an earlier one");
     let (_, moved) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
-    assert_eq!(moved, [upper.as_str(), "note", "x.deleted"]);
+    assert_eq!(moved, [id.as_str()]);
     let disk = disk.crash(Survival::Nothing);
     assert_eq!(
         disk.list(Path::new(TOPICS_DIR)).unwrap().len(),
-        3,
+        3 + 4,
         "the move is durable"
     );
-    let quarantined = quarantined(&disk).unwrap();
-    assert_eq!(quarantined, [upper.as_str(), "note", "note.2", "x.deleted"]);
-    assert_eq!(
-        disk.read(Path::new("quarantine/note")).unwrap(),
-        b"an earlier one"
-    );
+    assert_eq!(quarantined(&disk).unwrap(), [id.clone(), format!("{id}.2")]);
+    assert_eq!(disk.read(&earlier).unwrap(), b"an earlier one");
 }

@@ -1,4 +1,4 @@
-//! Tests of the log's public API, on a simulated disk.
+//! Tests of the log's public API, on a simulated disk unless a module says otherwise.
 
 mod basics;
 mod common;
@@ -9,6 +9,7 @@ mod damage;
 mod faults;
 mod filter;
 mod journal;
+mod links;
 mod local;
 mod local_crash;
 mod model;

@@ -15,6 +15,7 @@ use anyhow::ensure;
 use headwater_core::ids::ClusterId;
 use headwater_tier::{
     CacheLimits, FenceWatch, RequestKind, Store, StoreError, StoreErrorKind, Tier, TierState,
+    TransferStore,
 };
 use tokio::sync::Semaphore;
 
@@ -35,6 +36,8 @@ const META_CACHE_DIVISOR: u64 = 4;
 pub struct BrokerTier {
     /// Reads and writes the tier's objects.
     pub tier: Arc<Tier>,
+    /// Reads and writes the objects of replication through the bucket.
+    pub transfers: TransferStore,
     pub settings: Settings,
     /// The store's URL, with secrets redacted.
     pub url: String,
@@ -83,7 +86,17 @@ impl BrokerTier {
             state.clone(),
             TIER_SILENCE_TOLERATED,
         ));
+        let transfer_store: Arc<dyn Store> = match &settings.transfer_url {
+            None => store.clone(),
+            // Its failures say nothing about the tier's health, so they go to a state of their own.
+            Some(url) => Arc::new(MonitoredStore::new(
+                store::open(url, credentials, data_dir, &options, metrics)?,
+                Arc::default(),
+                TIER_SILENCE_TOLERATED,
+            )),
+        };
         let tier = BrokerTier {
+            transfers: TransferStore::new(transfer_store, cluster.0),
             shares_disk: store::shares_disk(&settings.url, data_dir),
             is_private: store::is_private(&settings.url, data_dir),
             url: store::redacted(&settings.url),

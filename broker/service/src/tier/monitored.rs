@@ -125,6 +125,11 @@ impl Store for MonitoredStore {
         self.monitor.request(RequestKind::Write, key, put).await
     }
 
+    async fn put(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
+        let put = self.store.put(key, bytes);
+        self.monitor.request(RequestKind::Write, key, put).await
+    }
+
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         let read = Box::pin(self.hedger.run(|| self.store.read(key, range.clone())));
         self.monitor.request(RequestKind::Read, key, read).await

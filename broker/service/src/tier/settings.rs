@@ -7,6 +7,8 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tier {
     pub url: String,
+    /// The store for transfer objects, if that is not the one of `url`.
+    pub transfer_url: Option<String>,
     /// Directory with credentials as files.
     pub credentials_dir: Option<PathBuf>,
     /// Maximum number of concurrent segment uploads.

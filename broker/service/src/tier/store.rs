@@ -119,6 +119,17 @@ pub fn validate_url(url: &str) -> anyhow::Result<()> {
     StoreUrl::parse(url).map(drop)
 }
 
+/// Validates the setting `tier.transfer_url`.
+pub fn validate_transfer_url(url: &str) -> Result<(), String> {
+    match StoreUrl::parse(url) {
+        Ok(StoreUrl::Fs { dir: None } | StoreUrl::Memory) => {
+            Err("is private to one broker; name a store that all brokers reach".to_owned())
+        }
+        Ok(_) => Ok(()),
+        Err(error) => Err(format!("{error:#}").replace("tier.url", "tier.transfer_url")),
+    }
+}
+
 /// Returns the directory that `url` names, if it names one explicitly.
 pub fn directory(url: &str) -> Option<PathBuf> {
     match StoreUrl::parse(url) {

@@ -37,6 +37,7 @@ struct State {
     is_deleted: bool,
     blocks: HashMap<String, Bytes>,
     failures: Vec<(u16, &'static str)>,
+    response_headers: Vec<(Method, &'static str, &'static str)>,
 }
 
 impl AzureServer {
@@ -60,7 +61,7 @@ impl AzureServer {
                     async move {
                         let (parts, body) = request.into_parts();
                         let body = body.collect().await?.to_bytes();
-                        Ok::<_, hyper::Error>(state.lock().unwrap().handle(&parts, body))
+                        Ok::<_, hyper::Error>(state.lock().unwrap().respond(&parts, body))
                     }
                 });
                 let served = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
@@ -93,6 +94,17 @@ impl AzureServer {
     /// Fails one of the next requests.
     pub(crate) fn fail_once(&self, status: u16, code: &'static str) {
         self.state.lock().unwrap().failures.push((status, code));
+    }
+
+    /// Adds a header to every response to a method, as a setting of a real account would.
+    pub(crate) fn add_response_header(
+        &self,
+        method: Method,
+        name: &'static str,
+        value: &'static str,
+    ) {
+        let header = (method, name, value);
+        self.state.lock().unwrap().response_headers.push(header);
     }
 
     /// Deletes the container.
@@ -137,6 +149,16 @@ fn empty(status: u16) -> HttpResponse {
 }
 
 impl State {
+    fn respond(&mut self, request: &http::request::Parts, body: Bytes) -> HttpResponse {
+        let mut response = self.handle(request, body);
+        for (method, name, value) in &self.response_headers {
+            if *method == request.method {
+                response.headers_mut().insert(*name, value.parse().unwrap());
+            }
+        }
+        response
+    }
+
     fn handle(&mut self, request: &http::request::Parts, body: Bytes) -> HttpResponse {
         if self.is_deleted {
             return error_response(404, "ContainerNotFound");

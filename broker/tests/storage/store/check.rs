@@ -3,7 +3,11 @@
 use std::sync::atomic::AtomicBool;
 
 use headwater_broker::tier::store::check::{CheckReport, check};
+use http::Method;
+use serde_json::json;
 
+use super::azure_server::AzureServer;
+use super::google_server::GoogleServer;
 use super::*;
 
 async fn check_denying(operations: &[&'static str]) -> (CheckReport, S3Server) {
@@ -39,6 +43,7 @@ async fn a_healthy_bucket_passes_every_operation_and_is_left_empty() {
         3
     );
     assert_eq!(report.has_checksums, Some(true));
+    assert_eq!(report.warnings, [""; 0]);
     assert_eq!(server.request_count("AbortMultipartUpload"), 1);
     assert_eq!((server.keys().len(), server.pending_upload_count()), (0, 0));
 }
@@ -82,4 +87,54 @@ async fn a_wrong_secret_is_no_missing_permission() {
             .contains("SignatureDoesNotMatch")
     );
     assert!(operations.iter().all(|it| it.permission.is_none()));
+}
+
+/// Asserts that the check has one warning for each of `expected`, which contains it.
+async fn assert_warnings(url: &str, credentials: &TempDir, expected: &[&str]) {
+    let report = check(url, Some(credentials.path()), &AtomicBool::new(false)).await;
+    let warnings = report.unwrap().warnings;
+    assert_eq!(warnings.len(), expected.len(), "{warnings:#?}");
+    for (warning, part) in warnings.iter().zip(expected) {
+        assert!(warning.contains(part), "{part}: {warning}");
+    }
+}
+
+#[tokio::test]
+async fn googles_costly_settings_are_named_or_reported_as_unknown() {
+    let server = GoogleServer::start().await;
+    let credentials = tempfile::tempdir().unwrap();
+    server.write_credentials(credentials.path());
+    assert_warnings(&server.url(), &credentials, &["storage.buckets.get"]).await;
+
+    server.state.lock().unwrap().bucket = Some(json!({
+        "storageClass": "COLDLINE",
+        "versioning": {"enabled": true},
+        "softDeletePolicy": {"retentionDurationSeconds": "604800"},
+    }));
+    let expected = ["has versioning", "has soft deletion", "at least 90 days"];
+    assert_warnings(&server.url(), &credentials, &expected).await;
+
+    server.state.lock().unwrap().bucket = Some(json!({
+        "storageClass": "STANDARD",
+        "versioning": {"enabled": false},
+        "softDeletePolicy": {"retentionDurationSeconds": "0"},
+    }));
+    assert_warnings(&server.url(), &credentials, &[]).await;
+}
+
+#[tokio::test]
+async fn azures_costly_settings_are_read_from_its_responses() {
+    let server = AzureServer::start(100).await;
+    let credentials = tempfile::tempdir().unwrap();
+    server.write_credentials(credentials.path());
+    server.add_response_header(Method::DELETE, "x-ms-delete-type-permanent", "true");
+    server.add_response_header(Method::HEAD, "x-ms-access-tier", "Hot");
+    assert_warnings(&server.url(), &credentials, &[]).await;
+
+    server.add_response_header(Method::PUT, "x-ms-version-id", "2026-01-01T00:00:00Z");
+    server.add_response_header(Method::DELETE, "x-ms-delete-type-permanent", "false");
+    server.add_response_header(Method::HEAD, "x-ms-access-tier", "Cool");
+    let expected = ["has versioning", "has soft deletion", "at least 30 days"];
+    assert_warnings(&server.url(), &credentials, &expected).await;
+    assert_eq!(server.blob_count(), 0);
 }

@@ -50,6 +50,16 @@ async fn uploads_have_checksums_and_reads_end_with_the_object() {
 }
 
 #[tokio::test]
+async fn only_a_conditional_write_takes_two_requests() {
+    let (server, store, _credentials) = start().await;
+    let take_count = || std::mem::take(&mut server.state.lock().unwrap().request_count);
+    store.put_if_absent("a", "abc".into()).await.unwrap();
+    assert_eq!(take_count(), 2);
+    store.put("b", large_payload()).await.unwrap();
+    assert_eq!(take_count(), 1);
+}
+
+#[tokio::test]
 async fn a_failed_download_is_classified_by_its_text() {
     let (server, store, _credentials) = start().await;
     for (status, text, kind) in [

@@ -28,6 +28,10 @@ pub(super) struct State {
     /// The status and the text of the next responses, last first.
     pub(super) failures: Vec<(u16, &'static str)>,
     pub(super) token_count: usize,
+    /// The number of requests, other than those for a token.
+    pub(super) request_count: usize,
+    /// The bucket's resource. `None` denies reading it.
+    pub(super) bucket: Option<Value>,
 }
 
 impl GoogleServer {
@@ -91,6 +95,11 @@ impl State {
             return document(
                 &json!({"access_token": "t", "token_type": "Bearer", "expires_in": 3600}),
             );
+        }
+        self.request_count += 1;
+        if path == "/storage/v1/b/tier" {
+            let denied = || text(403, "caller does not have access");
+            return self.bucket.as_ref().map_or_else(denied, document);
         }
         if let Some((status, message)) = self.failures.pop() {
             return text(status, message);

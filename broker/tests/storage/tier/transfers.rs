@@ -35,6 +35,8 @@ async fn a_denied_deletion_is_a_finding_although_uploads_succeed() {
     let metrics = StoreMetrics::default();
     let store = store::open(&url, Some(credentials), Path::new("."), &options, &metrics).unwrap();
     store.put_if_absent(&orphan, "batch".into()).await.unwrap();
+    // A broker looks for orphans after its start.
+    let mut harness = harness.restart(&settings).await;
 
     WAIT.until("a deletion has failed", async || {
         let request = v1::GetTierStatusRequest::default();

@@ -35,6 +35,16 @@ pub trait Store: Send + Sync + 'static {
     /// If a lower layer retries requests, `Exists` may refer to this call's own write.
     async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<(), StoreError>;
 
+    /// Durably writes a small object under a key that is never used for other bytes. Unlike this
+    /// default, an object store then sends no condition, which on Google saves a round trip.
+    async fn put(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
+        match self.put_if_absent(key, bytes).await {
+            // An earlier attempt of this request has succeeded.
+            Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),
+            result => result,
+        }
+    }
+
     /// Reads a range of an object. The result is shorter only at the object's end, and empty past
     /// it.
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError>;

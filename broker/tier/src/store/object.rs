@@ -222,6 +222,13 @@ impl Store for ObjectStore {
             .map_err(|error| to_store_error("put", key, &error))
     }
 
+    async fn put(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
+        key::check("put", key)?;
+        let put = self.operator.write(key, bytes).await;
+        put.map(drop)
+            .map_err(|error| to_store_error("put", key, &error))
+    }
+
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         key::check("read", key)?;
         if range.is_empty() {

@@ -1,10 +1,12 @@
 //! Transfer objects, which share the bucket with the tier's own objects.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use headwater_core::ids::{BrokerEpoch, BrokerId, Peer};
 use headwater_core::metadata::Image;
 use headwater_core::node::transfer::{ObjectId, Packer, PackerConfig, Sweep, Upload};
-use headwater_tier::{bucket, keys};
+use headwater_tier::{TransferStore, bucket, keys};
 
 use crate::fixture::{CLUSTER, Fixture, block_on};
 use crate::gc::GRACE_MS;
@@ -15,6 +17,7 @@ fn only_a_sweep_deletes_transfer_objects_and_it_deletes_nothing_else() {
     fixture.upload_and_commit(3, 3);
     let tier = fixture.tier.clone();
     let store = fixture.store.clone();
+    let transfers = TransferStore::new(Arc::new(store.clone()), CLUSTER);
     let objects = [(1, 4), (1, 5), (2, 4)].map(|(broker, epoch)| ObjectId {
         leader: Peer {
             broker: BrokerId(broker),
@@ -24,7 +27,7 @@ fn only_a_sweep_deletes_transfer_objects_and_it_deletes_nothing_else() {
     });
     // The second upload is a retry.
     for object in objects.repeat(2) {
-        block_on(tier.put_transfer(Upload {
+        block_on(transfers.put(Upload {
             object,
             bytes: Bytes::from("batches"),
         }))
@@ -49,6 +52,6 @@ fn only_a_sweep_deletes_transfer_objects_and_it_deletes_nothing_else() {
     expected.retain(|it| it.key != keys::transfer(CLUSTER, objects[0]));
     let packer = Packer::new(objects[1].leader, PackerConfig::default());
     let sweep = Sweep::new(&packer, &Image::default());
-    assert_eq!(block_on(tier.sweep_transfers(&sweep)), Ok(2));
+    block_on(transfers.sweep(&sweep)).unwrap();
     assert_eq!(list(), expected);
 }

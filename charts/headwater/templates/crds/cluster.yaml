@@ -2016,8 +2016,18 @@ spec:
                     pattern: ^[A-Z0-9_-]+$
                     type: string
                     x-kubernetes-validations:
-                    - message: spec.tier.storageClass must be readable without a restore; use GLACIER_IR or STANDARD_IA
+                    - message: spec.tier.storageClass must be readable without a restore; use GLACIER_IR if the retention exceeds 90 days, or STANDARD_IA if it exceeds 30
                       rule: '!(self in [''GLACIER'', ''DEEP_ARCHIVE''])'
+                  transferBucket:
+                    description: |-
+                      A second bucket, for the short-lived objects of topics that replicate through the bucket.
+                      It should have neither versioning nor soft deletion. It uses the same prefix, endpoint,
+                      region, key and credentials. Defaults to `bucket`.
+                    maxLength: 222
+                    minLength: 3
+                    nullable: true
+                    pattern: ^[a-z0-9][a-z0-9._-]*[a-z0-9]$
+                    type: string
                 required:
                 - backend
                 - bucket
@@ -2031,6 +2041,8 @@ spec:
                   rule: self.backend == 's3' || !(has(self.kmsKey) || has(self.storageClass) || has(self.addressing))
                 - message: spec.tier.addressing virtual needs a bucket without `.`, and an endpoint with a host name; use path
                   rule: '!has(self.addressing) || self.addressing == ''path'' || (!self.bucket.contains(''.'') && !(has(self.endpoint) && self.endpoint.matches(''^https?://([[]|[0-9.]+([:/]|$))'')))'
+                - message: spec.tier.addressing virtual needs a transferBucket without `.`; use path
+                  rule: '!has(self.addressing) || self.addressing == ''path'' || !has(self.transferBucket) || !self.transferBucket.contains(''.'')'
                 - message: spec.tier.account is for backend azblob only; remove it
                   rule: self.backend == 'azblob' || !has(self.account)
                 - message: 'spec.tier.account is required for backend azblob without credentialsSecret: the storage account cannot be determined otherwise'

@@ -18,7 +18,8 @@ Examples:
   headwater tier check gcs://logs/prod --credentials-dir ./keys -o json
 
 Needs no cluster. Run it with the brokers' network and credentials. It writes 160 MiB below the
-prefix, reads 128 MiB, and deletes what it has written.";
+prefix, reads 128 MiB, and deletes what it has written. It warns of versioning, soft deletion and
+storage classes that can cost more than they save.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -91,6 +92,7 @@ impl Printable for CheckReport {
                 .iter()
                 .map(|key| format!("Left behind: {key}")),
         );
+        lines.extend(self.warnings.iter().map(|it| format!("\nWarning: {it}")));
         lines.join("\n")
     }
 

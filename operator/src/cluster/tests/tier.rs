@@ -48,6 +48,19 @@ fn cloud_credentials_need_a_url_and_no_secret() {
 }
 
 #[test]
+fn only_a_transfer_bucket_adds_a_setting_and_so_restarts_the_brokers() {
+    let configuration = |more: &str| {
+        let tier = format!("{{backend: s3, bucket: logs, prefix: p, region: r, {more}}}");
+        valid(&with_tier(&tier)).configuration
+    };
+    let added = "tier.transfer_url: s3://brief/p?region=r\n";
+    let separate = configuration("transferBucket: brief");
+    assert!(separate.contains(added), "{separate}");
+    assert_eq!(configuration(""), separate.replace(added, ""));
+    assert!(!configuration("").contains("transfer"));
+}
+
+#[test]
 fn a_missing_secret_is_reported_with_the_command_to_create_it() {
     let readiness = validate(&with_tier(S3), &ObservedState::default(), &settings()).unwrap_err();
     assert!(matches!(readiness, Readiness::Reconciling { .. }));

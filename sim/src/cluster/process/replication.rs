@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, Peer};
-use headwater_core::node::transfer::{Download, Notices, Packer, Resolver};
+use headwater_core::node::transfer::{Download, Notices, Packer, Resolver, SweepSchedule};
 use headwater_core::node::{
     FetchQueue, FetchResponse, FetchSession, FetchUpdate, LeaderPartition, MoveThrottle,
     PublishedState, Standing,
@@ -28,6 +28,7 @@ pub(super) struct Replication {
     throttle: MoveThrottle,
     pub(super) packer: Option<Arc<Packer>>,
     pub(super) is_flushing: bool,
+    pub(super) sweeps: SweepSchedule,
 }
 
 #[derive(Default)]
@@ -78,6 +79,7 @@ impl Replication {
                 .as_ref()
                 .map(|it| Packer::new(registration, it.packer)),
             is_flushing: false,
+            sweeps: SweepSchedule::default(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! Simulates a broker's work for replication through the bucket: it flushes batches into transfer
 //! objects, and uploads, downloads and deletes those objects.
 
-use headwater_core::node::transfer::{Flush, Offer, Sweep, Upload};
+use headwater_core::node::transfer::{Flush, ObjectId, Offer, Upload};
 
 use super::ProcessId;
 use crate::cluster::machine::MachineId;
@@ -46,7 +46,17 @@ impl Simulation {
 
     pub(super) fn sweep_transfers(&mut self, id: MachineId) -> Option<()> {
         let packer = self.serving(id)?.replication.packer.clone()?;
-        let sweep = Sweep::new(&packer, &self.metadata(id)?.image);
+        let expired = packer.take_expired();
+        for sequence in expired.sequences {
+            let leader = expired.leader;
+            self.transfers
+                .objects
+                .remove(&ObjectId { leader, sequence });
+        }
+        let process = self.process(id)?;
+        let schedule = &mut process.serving.as_mut()?.replication.sweeps;
+        let sweep = schedule.poll(&packer, &process.metadata.as_ref()?.image)?;
+        schedule.on_swept(true);
         self.transfers.objects.retain(|object, _| {
             let is_listed = sweep.scope().is_none_or(|it| it == object.leader.broker);
             !(is_listed && sweep.deletes(*object))

@@ -27,6 +27,8 @@ pub(super) struct State {
     pub(super) request_counts: BTreeMap<&'static str, u64>,
     /// The headers of the last request of each operation.
     pub(super) last_headers: BTreeMap<&'static str, HeaderMap>,
+    /// Headers that are added to the responses to a method.
+    pub(super) response_headers: Vec<(Method, &'static str, &'static str)>,
     pub(super) page_size: usize,
     pub(super) ignores_conditions: bool,
     /// Current and peak number of requests that [`FaultKind::Slow`] delays.
@@ -51,6 +53,7 @@ impl Default for State {
             faults: Vec::new(),
             request_counts: BTreeMap::new(),
             last_headers: BTreeMap::new(),
+            response_headers: Vec::new(),
             page_size: 1000,
             ignores_conditions: false,
             slow_requests: 0,

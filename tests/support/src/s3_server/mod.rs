@@ -50,7 +50,15 @@ async fn handle_request(
     let body = body.collect().await?.to_bytes();
     let (access_key, secret_key) = keys.lock().unwrap().clone();
     match Request::parse(parts, body, (&access_key, &secret_key)) {
-        Ok(request) => Ok(bucket::handle(&state, &request).await),
+        Ok(request) => {
+            let mut response = bucket::handle(&state, &request).await;
+            for (method, name, value) in &state.lock().unwrap().response_headers {
+                if *method == request.method {
+                    response.headers_mut().insert(*name, value.parse().unwrap());
+                }
+            }
+            Ok(response)
+        }
         Err(rejected) => Ok(rejected.into()),
     }
 }
@@ -134,6 +142,12 @@ impl S3Server {
     /// Makes the server ignore write conditions, as old servers do.
     pub fn ignore_conditions(&self) {
         self.state.lock().unwrap().ignores_conditions = true;
+    }
+
+    /// Adds a header to every response to a method, as a setting of a real bucket would.
+    pub fn add_response_header(&self, method: &str, name: &'static str, value: &'static str) {
+        let header = (method.parse().unwrap(), name, value);
+        self.state.lock().unwrap().response_headers.push(header);
     }
 
     /// Sets the maximum number of objects per listing page.

@@ -70,6 +70,11 @@ pub(super) struct FollowerOffer {
 }
 
 impl Index {
+    /// Returns the sequence number below which no follower needs an object.
+    pub(super) fn first_needed(&self) -> u64 {
+        *self.objects.keys().next().unwrap_or(&self.next_sequence)
+    }
+
     /// Forgets old objects and their extents.
     pub(super) fn expire(&mut self, now_ms: u64) {
         self.objects

@@ -30,4 +30,4 @@ pub(super) use offers::{Offers, Route};
 pub use packer::Packer;
 pub use policy::{PackerConfig, uses_bucket};
 pub use resolver::{ResolveError, Resolver};
-pub use sweep::Sweep;
+pub use sweep::{Expired, Sweep, SweepSchedule};

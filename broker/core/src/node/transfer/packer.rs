@@ -29,6 +29,10 @@ pub(super) struct State {
     pub(super) rate: RateMeter,
     /// Increases with each change that a waiting fetch may depend on.
     pub(super) version: u64,
+    /// The objects below this sequence number are deleted, or being deleted.
+    pub(super) first_undeleted: u64,
+    /// The lowest sequence number whose upload has failed since the last deletions.
+    pub(super) first_failed_upload: Option<u64>,
 }
 
 impl State {
@@ -45,6 +49,8 @@ impl State {
 
     fn fail_upload(&mut self, sequence: u64, error: String, now_ms: u64) {
         if self.index.objects.remove(&sequence).is_some() {
+            let first = self.first_failed_upload.unwrap_or(sequence);
+            self.first_failed_upload = Some(first.min(sequence));
             self.backoffs.fail(Step::Upload, error, now_ms);
         }
     }

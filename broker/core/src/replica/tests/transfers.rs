@@ -183,8 +183,23 @@ fn transfers_overlap_and_one_download_serves_all_partitions() {
     assert_eq!(stream.notices.released, [0, 1]);
 
     assert!(!Sweep::new(&stream.packer, &stream.image).deletes(object));
+    assert_eq!(stream.packer.take_expired().sequences, 0..0);
     stream.tick(TRANSFER_LIFETIME_MS, true);
     assert!(Sweep::new(&stream.packer, &stream.image).deletes(object));
+    assert_eq!(stream.packer.take_expired().sequences, 0..2);
+    stream.packer.on_deletion_failed(1);
+    assert_eq!(stream.packer.take_expired().sequences, 1..2);
+    assert_eq!(stream.packer.take_expired().sequences, 2..2);
+}
+
+#[test]
+fn the_key_of_a_failed_upload_is_deleted_twice() {
+    let mut stream = Stream::new(0);
+    stream.tick(100, true).unwrap();
+    stream.packer.on_uploaded(0, Err("timeout".to_owned()), 100);
+    for expected in [0..1, 0..1, 1..1] {
+        assert_eq!(stream.packer.take_expired().sequences, expected);
+    }
 }
 
 #[test]

@@ -13,15 +13,15 @@ impl Broker {
     }
 
     fn sweep_finding(&self) -> Option<Finding> {
-        let error = self.transfers.as_ref()?.sweep_error.lock().clone()?;
+        let error = self.transfers.as_ref()?.sweep_error()?;
         let finding = Finding::new(
             FindingReason::TierUnavailable,
             format!("broker {}", self.identity.broker_id),
             format!("transfer objects cannot be deleted, and accumulate in the bucket: {error}"),
         );
         Some(finding.with_remedy(
-            "check the store, its retention policy, and the permissions to list and delete; \
-             or set the topics' replication transport to direct",
+            "check the store, its retention policy, and the permissions to list and delete. If \
+             listings time out, set tier.transfer_url to a bucket without versioning. Or set the topics' replication transport to direct",
         ))
     }
 

@@ -12,16 +12,15 @@ use headwater_core::limits::{
 };
 use headwater_core::metadata::RECOVERY_LEVEL;
 use headwater_core::node::transfer::{
-    Flush, Offer, Packer, PackerConfig, Sweep, Upload, uses_bucket,
+    Flush, Offer, Packer, PackerConfig, SweepSchedule, Upload, uses_bucket,
 };
 use headwater_tier::StoreError;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
+use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
 use crate::peer::ImageSource;
 use crate::runtime::clock::Clock;
-use crate::runtime::limits::TRANSFER_IDLE_SWEEP_INTERVAL;
 use crate::runtime::memory::TransferBudget;
 use crate::runtime::metrics::TransferMetrics;
 use crate::runtime::task::spawn;
@@ -49,10 +48,11 @@ pub struct Transfers {
     pub(super) needed: Notify,
     /// Signals a change in the packer, so that the replication sessions poll it again.
     pub(super) changed: watch::Sender<()>,
-    /// The error of the last attempt to delete old transfer objects. It is set only while a topic
-    /// replicates through the bucket. The tier's own error state cannot hold it, because the next
-    /// successful upload clears that state.
-    pub(crate) sweep_error: Mutex<Option<StoreError>>,
+    /// The error of the last attempt to delete this process's objects. The tier's own error state
+    /// cannot hold it, because the next successful upload clears that state.
+    deletion_error: Mutex<Option<StoreError>>,
+    /// The error of the last attempt to list and delete the objects of stopped processes.
+    orphan_error: Mutex<Option<StoreError>>,
 }
 
 impl Transfers {
@@ -62,7 +62,8 @@ impl Transfers {
             parts,
             needed: Notify::new(),
             changed: watch::Sender::default(),
-            sweep_error: Mutex::default(),
+            deletion_error: Mutex::default(),
+            orphan_error: Mutex::default(),
         })
     }
 
@@ -72,7 +73,8 @@ impl Transfers {
             tokio::select! {
                 () = stopped => {}
                 () = self.tick_while_active() => {}
-                () = self.sweep_periodically() => {}
+                () = self.delete_expired_periodically() => {}
+                () = self.delete_orphans_periodically() => {}
             }
         })
     }
@@ -133,7 +135,7 @@ impl Transfers {
         let result = if tier.state.has_lost_ownership() {
             Err("the tier is read-only for this broker".to_owned())
         } else {
-            let put = tier.tier.put_transfer(upload);
+            let put = tier.transfers.put(upload);
             // The packer times out the upload on its own, so nothing is reported here. This timeout
             // only frees the object's memory.
             let Ok(result) = timeout(Duration::from_millis(TRANSFER_TIMEOUT_MS), put).await else {
@@ -154,37 +156,60 @@ impl Transfers {
         let memory = self.parts.memory.take_download(size).await;
         let memory =
             memory.ok_or_else(|| format!("{size} bytes exceed its memory for downloads"))?;
-        let read = self.parts.tier.tier.read_transfer(offer).await;
+        let read = self.parts.tier.transfers.read(offer).await;
         let bytes = read.map_err(|error| error.to_string())?;
         self.parts.metrics.downloads.inc();
         Ok(TransferBudget::attach(bytes, vec![memory]))
     }
 
-    async fn sweep_periodically(&self) {
-        let tier = &self.parts.tier;
-        let mut idle_until = Instant::now();
+    async fn delete_expired_periodically(&self) {
+        let store = &self.parts.tier.transfers;
         loop {
-            sleep(Duration::from_millis(TRANSFER_SWEEP_INTERVAL_MS)).await;
-            let image = (self.parts.image)();
-            let is_used = image.topics().any(uses_bucket);
-            if image.feature_level() < RECOVERY_LEVEL
-                || tier.state.has_lost_ownership()
-                || (!is_used && Instant::now() < idle_until)
-            {
-                *self.sweep_error.lock() = None;
-                continue;
-            }
-            idle_until = Instant::now();
-            let sweep = Sweep::new(&self.packer, &image);
-            let listed = tier.tier.sweep_transfers(&sweep).await;
-            if !is_used {
-                match &listed {
-                    Ok(0) => idle_until += TRANSFER_IDLE_SWEEP_INTERVAL,
-                    Ok(_) => {}
-                    Err(error) => tracing::info!(%error, "cannot sweep transfer objects"),
-                }
-            }
-            *self.sweep_error.lock() = listed.err().filter(|_| is_used);
+            self.wait_for_next_sweep().await;
+            let deleted = store.delete_expired(&self.packer).await;
+            record(&self.deletion_error, deleted);
         }
     }
+
+    /// Runs beside the deletions by key, so that a slow listing does not delay them.
+    async fn delete_orphans_periodically(&self) {
+        let mut schedule = SweepSchedule::default();
+        loop {
+            self.wait_for_next_sweep().await;
+            if let Some(sweep) = schedule.poll(&self.packer, &(self.parts.image)()) {
+                let swept = self.parts.tier.transfers.sweep(&sweep).await;
+                schedule.on_swept(swept.is_ok());
+                record(&self.orphan_error, swept);
+            }
+        }
+    }
+
+    async fn wait_for_next_sweep(&self) {
+        loop {
+            sleep(Duration::from_millis(TRANSFER_SWEEP_INTERVAL_MS)).await;
+            if self.may_delete() {
+                return;
+            }
+        }
+    }
+
+    fn may_delete(&self) -> bool {
+        (self.parts.image)().feature_level() >= RECOVERY_LEVEL
+            && !self.parts.tier.state.has_lost_ownership()
+    }
+
+    /// Returns the reason why transfer objects accumulate, if a topic replicates through the bucket.
+    pub(crate) fn sweep_error(&self) -> Option<StoreError> {
+        let is_used = (self.parts.image)().topics().any(uses_bucket);
+        let error = self.deletion_error.lock().clone();
+        let error = error.or_else(|| self.orphan_error.lock().clone());
+        error.filter(|_| is_used && self.may_delete())
+    }
+}
+
+fn record(last_error: &Mutex<Option<StoreError>>, result: Result<(), StoreError>) {
+    if let Err(error) = &result {
+        tracing::info!(%error, "cannot delete transfer objects");
+    }
+    *last_error.lock() = result.err();
 }

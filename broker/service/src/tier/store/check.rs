@@ -1,5 +1,6 @@
 //! Tries a store with every operation that a broker needs, for `headwater tier check`.
 
+mod billing;
 mod operation;
 
 use std::path::Path;
@@ -13,12 +14,15 @@ use futures::future::join_all;
 use headwater_log::crc32c_append;
 use headwater_tier::{ObjectWriter, Store, StoreError, StoreErrorKind};
 use serde::Serialize;
+use tokio::time::timeout;
 use uuid::Uuid;
 
+pub(super) use self::billing::Billing;
 use self::operation::Operation;
+use super::credentials::Credentials;
 use super::probe::{check_condition, check_contents, check_missing};
 use super::url::StoreUrl;
-use super::{StoreMetrics, StoreOptions, open, redacted, with_remedy};
+use super::{StoreMetrics, StoreOptions, clouds, open, redacted, with_remedy};
 
 /// Error codes with which S3 and Azure reject the credentials themselves. Granting a permission
 /// would not help.
@@ -45,6 +49,8 @@ pub struct CheckReport {
     pub has_checksums: Option<bool>,
     /// Keys below the URL's prefix that could not be deleted.
     pub left_behind: Vec<String>,
+    /// The bucket's settings that can cost more than they save, or the reason why they are unknown.
+    pub warnings: Vec<String>,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -134,6 +140,12 @@ pub async fn check(
         }
         check.report.operations.push(report);
     }
+    let is_cloud = !matches!(store_url, StoreUrl::Fs { .. } | StoreUrl::Memory);
+    let can_clean_up = passed.contains(&Operation::Write) && passed.contains(&Operation::Delete);
+    if is_cloud && can_clean_up && !stop.load(Ordering::Relaxed) {
+        let time_limit = options.attempt_timeout;
+        check.inspect(&store_url, credentials_dir, time_limit).await;
+    }
     Ok(check.clean_up().await)
 }
 
@@ -201,6 +213,25 @@ impl Check {
             }
         }
         Ok(0)
+    }
+
+    /// Adds the warnings about the bucket's settings to the report.
+    async fn inspect(&mut self, url: &StoreUrl, credentials_dir: Option<&Path>, limit: Duration) {
+        let key = format!("{}billing", self.prefix);
+        let read = async {
+            let credentials = credentials_dir.map(|dir| Credentials::read(dir, url));
+            let credentials = credentials.transpose()?;
+            timeout(limit, clouds::read_billing(url, credentials.as_ref(), &key)).await?
+        };
+        match read.await {
+            Ok(billing) => self.report.warnings = billing.warnings(),
+            Err(error) => {
+                self.written.push(key);
+                self.report.warnings = vec![format!(
+                    "The bucket's versioning, soft deletion and storage class are unknown: {error:#}"
+                )];
+            }
+        }
     }
 
     async fn upload(&self, key: &str) -> Result<Option<u32>, StoreError> {

@@ -1,5 +1,6 @@
 //! Cloud object stores: S3, Google Cloud Storage and Azure Blob Storage.
 
+mod billing;
 mod checksum;
 mod response;
 mod s3_headers;
@@ -11,6 +12,7 @@ use hyper_util::client::proxy::matcher::Matcher;
 use opendal::{HttpTransporter, Operator, services};
 use opendal_http_transport_reqwest::ReqwestTransport;
 
+pub(super) use self::billing::read_billing;
 pub(super) use self::checksum::observe_checksum;
 use super::credentials::Credentials;
 use super::url::StoreUrl;

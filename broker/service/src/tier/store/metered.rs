@@ -74,6 +74,11 @@ impl Store for MeteredStore {
             .await
     }
 
+    async fn put(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
+        self.writes.metrics.sent_bytes.inc_by(bytes.len() as u64);
+        self.writes.run("put", self.store.put(key, bytes)).await
+    }
+
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         let bytes = self.reads.run("read", self.store.read(key, range)).await?;
         let metrics = &self.reads.metrics;

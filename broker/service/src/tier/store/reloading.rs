@@ -230,6 +230,11 @@ impl Store for ReloadingStore {
         self.opener.annotate(store.put_if_absent(key, bytes).await)
     }
 
+    async fn put(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
+        let store = self.current("write", key).await?;
+        self.opener.annotate(store.put(key, bytes).await)
+    }
+
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         let store = self.current("read", key).await?;
         self.opener.annotate(store.read(key, range).await)

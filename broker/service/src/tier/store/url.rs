@@ -224,7 +224,7 @@ impl UrlParts {
                 !ARCHIVE_CLASSES
                     .iter()
                     .any(|it| it.eq_ignore_ascii_case(class)),
-                "tier.url: objects of storage_class={class} cannot be read without a restore; use GLACIER_IR or STANDARD_IA"
+                "tier.url: objects of storage_class={class} cannot be read without a restore; use GLACIER_IR if the retention exceeds 90 days, or STANDARD_IA if it exceeds 30"
             );
         }
         Ok(S3Options {

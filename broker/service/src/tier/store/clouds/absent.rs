@@ -4,6 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use opendal::Operator;
 
+use super::check::Billing;
 use super::credentials::Credentials;
 use super::url::StoreUrl;
 
@@ -16,6 +17,14 @@ pub(super) fn operator(_: &StoreUrl, _: Option<&Credentials>) -> anyhow::Result<
 
 pub(super) fn observe_checksum(operator: &Operator, _: Arc<OnceLock<u32>>) -> Operator {
     operator.clone()
+}
+
+pub(super) async fn read_billing(
+    _: &StoreUrl,
+    _: Option<&Credentials>,
+    _: &str,
+) -> anyhow::Result<Billing> {
+    std::future::ready(Ok(Billing::default())).await
 }
 
 pub(super) fn proxy(_: &StoreUrl) -> Option<String> {

@@ -2,6 +2,7 @@
 //!
 //! opendal would also send the key with each part, which S3 rejects.
 
+use headwater_tier::keys;
 use http::{HeaderValue, Request, Response, header};
 use opendal::{Buffer, HttpBody, HttpTransport, HttpTransporter, Operator};
 
@@ -33,6 +34,7 @@ impl HttpTransport for HeaderTransport {
             operation_of(request.extensions()),
             "PutObject" | "CreateMultipartUpload"
         ) {
+            let is_transfer = keys::is_transfer(request.uri().path());
             let headers = request.headers_mut();
             if let Some(key) = &self.kms_key {
                 headers.insert(
@@ -40,11 +42,21 @@ impl HttpTransport for HeaderTransport {
                     HeaderValue::from_static("aws:kms"),
                 );
                 headers.insert("x-amz-server-side-encryption-aws-kms-key-id", key.clone());
+                // Without a Bucket Key, every request also pays for a call to KMS, and transfers
+                // make the most requests. A Bucket Key changes the encryption context, which the
+                // key's policy may reject. A rejected transfer is harmless, but a rejected segment
+                // is not, so other objects follow the bucket's own setting.
+                if is_transfer {
+                    headers.insert(
+                        "x-amz-server-side-encryption-bucket-key-enabled",
+                        HeaderValue::from_static("true"),
+                    );
+                }
             }
-            // Set the storage class only on segments, which are the only objects written without a
-            // condition. Manifests are small and short-lived, and the cheaper classes charge for a
-            // minimum size and time.
+            // Set the storage class only on segments: the cheaper classes charge for a minimum size
+            // and time. Apart from transfer objects, only segments are written without a condition.
             if let Some(class) = &self.storage_class
+                && !is_transfer
                 && !headers.contains_key(header::IF_NONE_MATCH)
             {
                 headers.insert("x-amz-storage-class", class.clone());

@@ -1,7 +1,7 @@
 //! A disk whose operations can be blocked.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, RwLock};
 
@@ -51,6 +51,9 @@ impl Disk for GatedDisk {
     }
     fn remove_dir(&self, path: &Path) -> io::Result<()> {
         self.disk.remove_dir(path)
+    }
+    fn link_target(&self, path: &Path) -> Option<PathBuf> {
+        self.disk.link_target(path)
     }
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         self.gate.reached.store(true, Ordering::SeqCst);
