@@ -3,6 +3,7 @@
 #
 #   external: {type: ClusterIP, address: "events.example.com:443"}
 #
+# TLSRoute has the version v1 from Gateway API 1.5.
 # Connections stay open for hours: raise the idle timeout of your Gateway implementation.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -19,7 +20,7 @@ spec:
       tls:
         mode: Passthrough
 ---
-apiVersion: gateway.networking.k8s.io/v1alpha2
+apiVersion: gateway.networking.k8s.io/v1
 kind: TLSRoute
 metadata:
   name: demo

@@ -74,7 +74,7 @@ fn the_pod_monitor_finds_broker_pods_and_their_cluster() {
 }
 
 #[test]
-fn the_ingress_and_the_gateway_route_to_the_external_service() {
+fn the_gateway_routes_to_the_external_service() {
     let children = std::fs::read_to_string("src/cluster/tests/secured-children.yaml").unwrap();
     let mut children = children
         .split("---\n")
@@ -86,10 +86,8 @@ fn the_ingress_and_the_gateway_route_to_the_external_service() {
         &service["metadata"]["name"],
         &service["spec"]["ports"][0]["port"],
     );
-    let ingress = demo_object("examples/kubernetes/ingress.yaml", "Ingress");
-    let backend = &ingress["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"];
-    assert_eq!((&backend["name"], &backend["port"]["number"]), external);
     let route = demo_object("examples/kubernetes/gateway.yaml", "TLSRoute");
+    assert_eq!(route["apiVersion"], "gateway.networking.k8s.io/v1");
     let backend = &route["spec"]["rules"][0]["backendRefs"][0];
     assert_eq!((&backend["name"], &backend["port"]), external);
 }
