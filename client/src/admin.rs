@@ -1,5 +1,6 @@
 //! The admin client: topics, cluster information and tiered storage.
 
+mod broker_names;
 mod extended_topic;
 mod findings;
 mod gaps;
@@ -20,6 +21,7 @@ use headwater_proto::v1;
 use tokio::time::{sleep, timeout};
 use tonic::{Response, Status};
 
+pub use broker_names::NamedBroker;
 pub use extended_topic::{ExtendedTopic, ExtendedTopicConfig, ReplicationTransport};
 pub use findings::{RecordedFinding, RecordedFindings};
 pub use gaps::TopicGaps;

@@ -177,7 +177,7 @@ mod wire;
 pub use admin::{
     Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ExtendedTopic, ExtendedTopicConfig,
     Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
-    PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, RecordedFinding,
+    NamedBroker, PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, RecordedFinding,
     RecordedFindings, Redrive, RedriveOptions, ReplicationTransport, ResetTo, ResumedCleanup,
     RetentionPreview, SecurityOptions, TopicGaps, TopicReadOnly,
 };

@@ -61,12 +61,17 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::ListBrokersRequest>,
     ) -> Result<Response<v1::ListBrokersResponse>, Status> {
-        let brokers = brokers(
-            &self.broker,
-            &self.principal(&request),
-            &self.broker.image(),
-        );
-        Ok(Response::new(v1::ListBrokersResponse { brokers }))
+        let principal = self.principal(&request);
+        let image = self.broker.image();
+        let mut names = Vec::new();
+        if self.broker.may_describe(&principal, Resource::Cluster) {
+            names.extend(image.brokers().map(|it| v1::BrokerName {
+                broker_id: it.id.0 as i32,
+                node_name: it.node_name.clone(),
+            }));
+        }
+        let brokers = brokers(&self.broker, &principal, &image);
+        Ok(Response::new(v1::ListBrokersResponse { brokers, names }))
     }
 
     async fn get_broker_settings(

@@ -56,7 +56,7 @@ const HINTS: &[(&[&str], &str, &str)] = &[
     (&["produce"], "-l", "`headwater produce TOPIC --file {}`"),
     (&["produce"], "-f --property --reader-property", "`headwater produce TOPIC --key-separator :` reads lines with keys, and --file names a file"),
     (&["consume", "tail"], "-J", "`headwater consume TOPIC -o json`"),
-    (&["consume", "tail"], "-K --format --property --formatter-property", "`headwater consume TOPIC -o template={key}:{value}`, or -o json"),
+    (&["consume", "tail"], "-K --format --template --property --formatter-property", "`headwater consume TOPIC -o template={key}:{value}`, or -o json"),
     (&["consume", "tail"], "-Z", "`headwater consume TOPIC --null-marker NULL`"),
     (&["consume", "tail"], "--grep --filter --search", "`headwater consume TOPIC --contains {}`, or --key"),
     (&["consume"], "--to", "`headwater consume TOPIC --until {}`"),
@@ -89,7 +89,11 @@ pub(super) fn hint(root: &clap::Command, words: &[String], error: &clap::Error) 
         attached => attached,
     };
     let fix = match (path.as_str(), from_percent_format(value)) {
-        ("consume" | "tail", Some(flag)) if spelling == "--format" => flag,
+        ("consume" | "tail" | "queue consume", Some(flag))
+            if ["-f", "--format", "--template"].contains(&&*spelling) =>
+        {
+            flag
+        }
         ("produce", _) if !is_flag => format!(
             "records come from stdin or --file: `echo {} | headwater produce TOPIC`",
             shell_word(&spelling)

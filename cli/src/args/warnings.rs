@@ -7,8 +7,9 @@ use clap::ArgMatches;
 use clap::parser::ValueSource;
 use headwater_settings::parse_number;
 
+use crate::commands::produce::parse_header;
 use crate::login::Login;
-use crate::records::template::from_percent_format;
+use crate::records::template::{FIELDS, prints_percent_field};
 use crate::units::{format_count, parse_count};
 
 /// Commands that connect to no cluster.
@@ -225,12 +226,16 @@ impl<'a> Invocation<'a> {
         if ["json", "ndjson", "pretty"].contains(&&*output) {
             self.report_ignored(&["null_marker"], &format!("with -o {output}"));
         }
-        if let Some(template) = output.strip_prefix("template=")
-            && !template.contains('{')
-            && let Some(flag) = from_percent_format(template)
+        if self.is_any(&["consume"]) && output != "ndjson" && output != "json" {
+            self.report_ignored(&["keep_partitions"], "without -o ndjson");
+        }
+        if output
+            .strip_prefix("template=")
+            .is_some_and(prints_percent_field)
         {
-            self.warnings
-                .push(format!("a template prints % as it is; write {flag}"));
+            self.warnings.push(format!(
+                "this template prints % as it is, because it also has a brace or an unknown %; its fields are {FIELDS}"
+            ));
         }
         if self.has("exit") || self.values("until") == ["end"] {
             self.report_ignored(&["follow"], "on a read that stops at the end");
@@ -242,13 +247,28 @@ impl<'a> Invocation<'a> {
             );
         }
         for header in self.values("headers") {
-            if let Some((name, _)) = header.split_once('=')
-                && let Some((short, _)) = name.split_once(':')
-            {
-                self.warnings.push(format!(
-                    "a header is named {name:?}, because = ends the name; write {short}=VALUE for the name {short:?}"
-                ));
-            }
+            self.check_header(&header);
+        }
+    }
+
+    fn check_header(&mut self, header: &str) {
+        let Ok((name, value)) = parse_header(header) else {
+            return;
+        };
+        if let Some((short, _)) = name.split_once(':') {
+            self.warnings.push(format!(
+                "a header is named {name:?}, because = ends the name; write {short}=VALUE for the name {short:?}"
+            ));
+            return;
+        }
+        // In HTTP and in curl, the space after the colon is not part of the value.
+        let is_like_http = !header.contains('=') && value.starts_with(' ');
+        if is_like_http || name != name.trim() {
+            // The value is not shown, because it may be a secret.
+            let name = name.trim();
+            self.warnings.push(format!(
+                "the header {name:?} keeps the spaces around its name and before its value; write {name}=VALUE without them"
+            ));
         }
     }
 }
@@ -293,7 +313,9 @@ mod tests {
             ("topic edit t --set retention.ms=6m", "retention.ms=6m means minutes"),
             ("perf consume --topic t --count 5", "--count has no effect"),
             ("consume t -o json --null-marker x", "--null-marker has no effect"),
-            ("consume t -o template=%k", "{key}"),
+            ("consume t -o template={offset}%k", "{key}"),
+            ("consume t -o template=%k%S", "{key}"),
+            ("consume t --keep-partitions", "--keep-partitions has no effect"),
             ("consume t -f -e", "--follow has no effect"),
             ("produce t -K: -k a", "--key has no effect"),
             ("produce t -H token:YQ==", "write token=VALUE"),
@@ -314,6 +336,7 @@ mod tests {
             "group reset g --to @-5m",
             "consume t --namespace 5 --max 25,164 --from -1.5k",
             "consume a/t b/t -n a",
+            "consume t -o template=%k",
             "topic list -n a",
             "topic edit t --retention 6min",
             "perf consume --topic t",

@@ -1,9 +1,11 @@
 //! `headwater broker`.
 
+mod reference;
 mod settings;
 
 use headwater_client::{Admin, Error};
 
+pub(crate) use self::reference::BrokerRef;
 use super::cluster::{Query, run_query};
 use super::operation::{OperationArgs, WaitCondition, run_operation};
 use crate::failure::{Failure, Outcome};
@@ -38,8 +40,8 @@ pub(crate) enum Change {
 /// Arguments of an operation on one broker.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Broker id, as listed by `headwater broker list`
-    broker: i32,
+    /// Broker id, as listed by `headwater broker list`, or node name
+    broker: BrokerRef,
     #[command(flatten)]
     operation: OperationArgs,
 }
@@ -48,11 +50,11 @@ pub(crate) struct Args {
 /// this command.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplaceArgs {
-    /// Id of the broker whose disk is lost
-    broker: i32,
-    /// Id of the new broker [default: the one with the same name, or the only empty one]
+    /// Id or node name of the broker whose disk is lost
+    broker: BrokerRef,
+    /// Id or node name of the new broker [default: the one with the same name, or the only empty one]
     #[arg(long, value_name = "ID")]
-    by: Option<i32>,
+    by: Option<BrokerRef>,
     /// Continue even if the lost disk held a partition's last complete copy
     #[arg(long)]
     accept_loss: bool,
@@ -73,6 +75,7 @@ async fn change(command: Change, session: &Session) -> Outcome {
     let connection = (session, &admin);
     match command {
         Change::Drain(Args { broker, operation }) => {
+            let broker = broker.resolve(&admin).await?;
             let (action, until) = (
                 format!("drain broker {broker}"),
                 WaitCondition::Drained(broker),
@@ -81,6 +84,7 @@ async fn change(command: Change, session: &Session) -> Outcome {
             run_operation(&action, &operation, connection, until, drain).await
         }
         Change::Undrain(Args { broker, operation }) => {
+            let broker = broker.resolve(&admin).await?;
             let action = format!("undrain broker {broker}");
             let undrain = async |dry_run| admin.undrain_broker(broker, dry_run).await;
             run_operation(
@@ -93,6 +97,7 @@ async fn change(command: Change, session: &Session) -> Outcome {
             .await
         }
         Change::Decommission(Args { broker, operation }) => {
+            let broker = broker.resolve(&admin).await?;
             let action = format!("decommission broker {broker} permanently");
             let decommission = async |dry_run| admin.decommission_broker(broker, dry_run).await;
             run_operation(
@@ -115,6 +120,11 @@ async fn replace(args: ReplaceArgs, (session, admin): (&Session, &Admin)) -> Out
         accept_loss,
         operation,
     } = args;
+    let broker = broker.resolve(admin).await?;
+    let by = match by {
+        Some(by) => Some(by.resolve(admin).await?),
+        None => None,
+    };
     let action = format!("replace broker {broker}");
     let failed = |error: Error| Failure::from_client(&action, &error);
     let replace = async |dry_run| admin.replace_broker(broker, by, accept_loss, dry_run).await;

@@ -12,6 +12,7 @@ use crate::failure::{Exit, Failure, Outcome};
 use crate::output::stdout_closed;
 use crate::position::{EndPosition, StartPosition};
 use crate::records::filter::RecordFilter;
+use crate::records::omissions::Omission;
 use crate::records::read::{ReadPlan, Sink, read};
 use crate::records::render::{RecordFormat, Renderer};
 use crate::records::schemas::Decoder;
@@ -41,10 +42,10 @@ Examples:
   headwater consume prices --latest-per-key       the current value of each key
   headwater consume orders -p 3 --from 100 --until 200
   headwater consume orders -o template='{key}\\t{offset}'
-  headwater consume orders -o ndjson > orders.ndjson   (produce --format ndjson reads it)
+  headwater consume orders -o ndjson --keep-partitions > orders.ndjson   (produce reads it)
 
 Templates: {topic} {partition} {offset} {key} {value} {time} {timestamp_ms} {headers}
-{header:NAME}, and \\n \\t \\0 \\\\ {{ }}.";
+{header:NAME}, and \\n \\t \\0 \\\\ {{ }}. Or, as in kcat: %t %p %o %k %s %T %h.";
 
 /// Read records to stdout
 #[derive(Debug, clap::Args)]
@@ -111,6 +112,9 @@ pub(crate) struct Args {
         allow_negative_numbers = true
     )]
     output: RecordFormat,
+    /// With -o ndjson, print each record's partition too, for `produce --keep-partitions`
+    #[arg(long)]
+    keep_partitions: bool,
     /// Text printed for a null key or value
     #[arg(
         long,
@@ -235,6 +239,7 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
         partitions: args.partitions,
         max: args.max,
         output: args.output,
+        keep_partitions: false,
         null_marker: String::new(),
         schemas: args.schemas,
     };
@@ -265,6 +270,14 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         follow: args.follow,
     };
     let has_multiple_topics = plan.topics.len() > 1;
+    // Neither output to a terminal nor decoded values are an export.
+    let is_decoded = decoder.is_some() && args.output == RecordFormat::Text;
+    let omission = if std::io::stdout().is_terminal() || is_decoded {
+        None
+    } else {
+        let admin = client.admin();
+        Omission::of(&args.output, args.keep_partitions, &admin, &plan.topics).await
+    };
     let renderer = Renderer::new(
         args.output,
         session.ui.out,
@@ -272,7 +285,8 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         args.null_marker,
     );
     let mut printer = RecordPrinter {
-        renderer,
+        renderer: renderer.keep_partitions(args.keep_partitions),
+        omission,
         decoder,
         filter: args.filter,
         ui: session.ui,
@@ -347,6 +361,8 @@ async fn warn_without_quorum(client: &Client, session: &Session) {
 /// Prints records to stdout.
 struct RecordPrinter {
     renderer: Renderer,
+    /// `None` once the user has been told of it.
+    omission: Option<Omission>,
     decoder: Option<Decoder>,
     filter: RecordFilter,
     ui: Ui,
@@ -377,6 +393,10 @@ impl Sink for RecordPrinter {
         if !self.filter.matches(record, self.decoder.as_mut()) {
             self.skipped_count += 1;
             return Ok(ControlFlow::Continue(()));
+        }
+        if let Some(note) = self.omission.as_ref().and_then(|it| it.note(record)) {
+            self.ui.note(note);
+            self.omission = None;
         }
         let (renderer, out) = (&self.renderer, &mut self.buffer);
         match &mut self.decoder {

@@ -52,6 +52,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<ParsedRecord, A::Error> {
         let (mut timestamp_ms, mut key, mut value) = (SetOnce(None), SetOnce(None), SetOnce(None));
         let (mut headers, mut has_offset) = (SetOnce(None), false);
+        let mut partition = None;
         while let Some(name) = map.next_key::<Cow<'de, str>>()? {
             let field_name = FIELDS
                 .iter()
@@ -66,6 +67,8 @@ impl<'de> Visitor<'de> for RecordVisitor {
                 "key_base64" => key.set(field_name, decode_base64(map.next_value()?)?)?,
                 "value_base64" => value.set(field_name, decode_base64(map.next_value()?)?)?,
                 "headers" => headers.set(field_name, map.next_value::<Headers>()?.0)?,
+                // Some tools write -1 or null for "no partition", so only a partition's number counts.
+                "partition" => partition = map.next_value::<&RawValue>()?.get().parse().ok(),
                 _ => {
                     has_offset |= field_name == "offset";
                     map.next_value::<IgnoredAny>()?;
@@ -88,6 +91,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
             value,
             headers: headers.0.map(|(_, headers)| headers).unwrap_or_default(),
             timestamp_ms: timestamp_ms.0.and_then(|(_, time)| time),
+            partition,
         })
     }
 }

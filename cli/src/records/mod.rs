@@ -8,6 +8,7 @@ pub(crate) mod filter;
 pub(crate) mod format;
 mod input;
 pub(crate) mod json;
+pub(crate) mod omissions;
 pub(crate) mod parsed;
 pub(crate) mod read;
 pub(crate) mod render;

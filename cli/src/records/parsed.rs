@@ -15,4 +15,6 @@ pub(crate) struct ParsedRecord {
     pub(crate) headers: Vec<Header>,
     /// `None` means the time of sending.
     pub(crate) timestamp_ms: Option<i64>,
+    /// The partition that the input names for the record.
+    pub(crate) partition: Option<u32>,
 }

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 
 use super::json::{push_headers, push_raw, push_string, push_text, push_value};
 use super::schemas::{Decoded, Decoder};
-use super::template::Template;
+use super::template::{Template, from_percent_format};
 use crate::position::StartPosition;
 use crate::terminal::inline;
 use crate::timestamp::format_in_zone;
@@ -41,20 +41,25 @@ impl FromStr for RecordFormat {
             "ndjson" => Ok(RecordFormat::Ndjson),
             _ => match text.strip_prefix("template=") {
                 Some(template) => template.parse().map(RecordFormat::Template),
-                // The value looks like a position. In kcat and rpk, `-o` is the offset, so point to
-                // `--from`.
-                None if text.parse::<StartPosition>().is_ok() => {
-                    Err(format!("-o is the output format; write --from {text}"))
-                }
-                None if text.contains([':', '@']) => {
-                    Err("-o is the output format; --from and --until select the records".to_owned())
-                }
-                None => Err(format!(
-                    "{text:?} is not an output format; formats are text, pretty, json, ndjson and \
-                     template='{{key}} {{value}}'"
-                )),
+                None => Err(explain_unknown_format(text)),
             },
         }
+    }
+}
+
+fn explain_unknown_format(text: &str) -> String {
+    if let Some(flag) = from_percent_format(text) {
+        format!("a format with fields is a template; write {flag}")
+    } else if text.parse::<StartPosition>().is_ok() {
+        // In kcat and rpk, `-o` is the offset.
+        format!("-o is the output format; write --from {text}")
+    } else if text.contains([':', '@']) && !text.contains('{') {
+        "-o is the output format; --from and --until select the records".to_owned()
+    } else {
+        format!(
+            "{text:?} is not an output format; formats are text, pretty, json, ndjson and \
+             template='{{key}} {{value}}'"
+        )
     }
 }
 
@@ -67,6 +72,8 @@ pub(crate) struct Renderer {
     show_topic: bool,
     /// Printed for a null key or value in text and templates.
     null_marker: String,
+    /// Whether each line of `-o ndjson` includes the partition.
+    keeps_partitions: bool,
 }
 
 impl Renderer {
@@ -83,7 +90,13 @@ impl Renderer {
             zone: crate::zone::local(),
             show_topic,
             null_marker,
+            keeps_partitions: false,
         }
+    }
+
+    pub(crate) fn keep_partitions(mut self, keeps_partitions: bool) -> Renderer {
+        self.keeps_partitions = keeps_partitions;
+        self
     }
 
     /// Appends the record and its line feed.
@@ -102,6 +115,9 @@ impl Renderer {
             }
             RecordFormat::Ndjson => {
                 out.push(b'{');
+                if self.keeps_partitions {
+                    push(out, format_args!("\"partition\":{},", record.partition));
+                }
                 push_record(out, record, &Decoded::default());
             }
         }

@@ -75,6 +75,8 @@ impl FromStr for Template {
     /// `\n`, `\t`, `\0`, `\\` are escapes and `{{`, `}}` are braces. A line feed is added unless
     /// the template ends in `\n` or `\0`.
     fn from_str(template: &str) -> Result<Template, String> {
+        let translated = translate(template);
+        let template = translated.as_deref().unwrap_or(template);
         let mut parts = Vec::new();
         let mut text = String::new();
         let mut chars = template.chars().peekable();
@@ -108,24 +110,43 @@ impl FromStr for Template {
     }
 }
 
+/// The fields of kcat's and rpk's formats, with ours.
+const PERCENT_FIELDS: [(&str, &str); 9] = [
+    ("%k", "{key}"),
+    ("%v", "{value}"),
+    ("%s", "{value}"),
+    ("%t", "{topic}"),
+    ("%p", "{partition}"),
+    ("%o", "{offset}"),
+    ("%T", "{timestamp_ms}"),
+    ("%d", "{timestamp_ms}"),
+    ("%h", "{headers}"),
+];
+
+fn replace_percent_fields(format: &str) -> String {
+    let fields = PERCENT_FIELDS.iter();
+    fields.fold(format.to_owned(), |text, (theirs, ours)| {
+        text.replace(theirs, ours)
+    })
+}
+
 /// Translates a format of kcat or rpk, such as `%k %v`, to our flag. Returns `None` if it has no field.
 pub(crate) fn from_percent_format(format: &str) -> Option<String> {
-    let fields = [
-        ("%k", "{key}"),
-        ("%v", "{value}"),
-        ("%s", "{value}"),
-        ("%t", "{topic}"),
-        ("%p", "{partition}"),
-        ("%o", "{offset}"),
-        ("%T", "{timestamp_ms}"),
-        ("%d", "{timestamp_ms}"),
-        ("%h", "{headers}"),
-    ];
     let literal = format.replace('{', "{{").replace('}', "}}");
-    let template = fields.iter().fold(literal.clone(), |text, (theirs, ours)| {
-        text.replace(theirs, ours)
-    });
+    let template = replace_percent_fields(&literal);
     (template != literal).then(|| format!("-o template={}", shell_word(&template)))
+}
+
+/// Translates a template that is written wholly in the syntax of kcat or rpk. Returns `None` if it
+/// has a brace, or a field that we lack, because its `%` may then be meant as text.
+fn translate(template: &str) -> Option<String> {
+    let translated = replace_percent_fields(template);
+    (!template.contains(['{', '}']) && !translated.contains('%')).then_some(translated)
+}
+
+/// Whether the template has a field of kcat or rpk that it prints as text.
+pub(crate) fn prints_percent_field(template: &str) -> bool {
+    translate(template).is_none() && replace_percent_fields(template) != template
 }
 
 /// Replaces the backslash escapes in `text` (line feed, tab, carriage return, NUL and backslash)
@@ -219,6 +240,13 @@ mod tests {
             render("{headers}"),
             "[{\"name\":\"trace\",\"value\":\"7\"}]\n"
         );
+    }
+
+    #[test]
+    fn percent_is_a_field_only_in_a_template_that_is_wholly_kcats() {
+        assert_eq!(render(r"%k %p@%o\n"), "k 3@42\n");
+        assert_eq!(render("{key} %o"), "k %o\n");
+        assert_eq!(render("%k %S"), "%k %S\n");
     }
 
     #[test]

@@ -315,6 +315,7 @@ const TABLE: &[Rule] = &[
         // broker and operator: one binary holds all programs (ADR 19).
         // crds: for the `k8s` commands, behind the `kubernetes` feature.
         // core, kafka-client, mirror and record: `migrate` applies a mirror's own rules (ADR 55).
+        // record also has the partitioner, with which exports and imports detect a moved key.
         internal: &[
             "headwater-broker",
             "headwater-client",

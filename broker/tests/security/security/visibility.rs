@@ -308,3 +308,17 @@ async fn a_mirror_reads_only_the_groups_that_its_login_may_describe() {
         assert_eq!(client.call(7, &request).await.error_code, code, "{id}");
     }
 }
+
+#[tokio::test]
+async fn only_a_caller_that_may_describe_the_cluster_sees_node_names() {
+    let (mut cluster, viewer) = start(1).await;
+    let mut client = ClusterServiceClient::new(cluster.grpc(0).await);
+    let listed = client.list_brokers(viewer.request(v1::ListBrokersRequest {}));
+    let listed = listed.await.unwrap().into_inner();
+    assert_eq!(listed.brokers.len(), 1);
+    assert_eq!(listed.names, []);
+
+    let admin = &mut cluster.brokers[0].cluster;
+    let listed = admin.list_brokers(v1::ListBrokersRequest {}).await.unwrap();
+    assert_eq!(listed.into_inner().names.len(), 1);
+}

@@ -3,15 +3,16 @@
 use headwater_client::Code;
 use serde::Serialize;
 
+use super::BrokerRef;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, print};
 use crate::session::Session;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Broker id, as listed by `headwater broker list` [default: the connected broker]
-    #[arg(value_parser = clap::value_parser!(i32).range(1..))]
-    broker: Option<i32>,
+    /// Broker id, as listed by `headwater broker list`, or node name [default: the connected broker]
+    #[arg(value_parser = parse_broker)]
+    broker: Option<BrokerRef>,
     /// Only those that a file, a variable or a flag sets
     #[arg(long)]
     changed: bool,
@@ -19,10 +20,22 @@ pub(crate) struct Args {
     output: OutputArgs,
 }
 
+/// Rejects the id 0, which the API reads as the connected broker.
+fn parse_broker(text: &str) -> Result<BrokerRef, &'static str> {
+    match text.parse()? {
+        BrokerRef::Id(..=0) => Err("broker ids start at 1"),
+        broker => Ok(broker),
+    }
+}
+
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let action = "get the broker's settings";
     let (admin, _) = session.admin(action).await?;
-    let described = admin.broker_settings(args.broker).await.map_err(|error| {
+    let broker = match args.broker {
+        Some(broker) => Some(broker.resolve(&admin).await?),
+        None => None,
+    };
+    let described = admin.broker_settings(broker).await.map_err(|error| {
         let failure = Failure::from_client(action, &error);
         if error
             .broker()

@@ -4,6 +4,7 @@
 use headwater_client::types::{PartitionMetadata, TopicMetadata};
 use serde::Serialize;
 
+use crate::commands::broker::BrokerRef;
 use crate::commands::operation::{
     OperationArgs, WaitCondition, format_brokers, format_leader, run_operation,
 };
@@ -59,14 +60,14 @@ impl PartitionArgs {
 pub(crate) struct MoveArgs {
     #[command(flatten)]
     partition: PartitionArgs,
-    /// Comma-separated broker ids, one per replica; the first is the preferred leader
+    /// Comma-separated broker ids or node names, one per replica; the first is the preferred leader
     #[arg(
         long,
         value_name = "IDS",
         value_delimiter = ',',
         required_unless_present = "stop"
     )]
-    to: Vec<i32>,
+    to: Vec<BrokerRef>,
     /// Cancel the reassignment
     #[arg(long, conflicts_with = "to")]
     stop: bool,
@@ -79,9 +80,9 @@ pub(crate) struct MoveArgs {
 pub(crate) struct ElectArgs {
     #[command(flatten)]
     partition: PartitionArgs,
-    /// Id of a live broker that holds a copy. A live broker with a more complete log leads instead
+    /// Id or node name of a live broker that holds a copy. A live broker with a more complete log leads instead
     #[arg(long, value_name = "ID")]
-    broker: i32,
+    broker: BrokerRef,
     /// Accept the loss of the records that the new leader lacks
     #[arg(long, required = true)]
     accept_loss: bool,
@@ -142,9 +143,13 @@ pub(super) async fn reassign_partition(args: MoveArgs, session: &Session) -> Out
     let topic = target.qualify_name(topic);
     let verb = if args.stop { "stop moving" } else { "move" };
     let action = format!("{verb} {topic}/{partition}");
+    let mut replicas = Vec::new();
+    for broker in &args.to {
+        replicas.push(broker.resolve(&admin).await?);
+    }
     let move_one = async |dry_run| {
         admin
-            .move_partition(&topic, partition, &args.to, dry_run)
+            .move_partition(&topic, partition, &replicas, dry_run)
             .await
     };
     let connection = (session, &admin);
@@ -162,7 +167,7 @@ pub(super) async fn reassign_partition(args: MoveArgs, session: &Session) -> Out
 pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
     let (topic, partition) = args.partition.split()?;
     let (admin, target) = session.admin("elect a leader").await?;
-    let broker = args.broker;
+    let broker = args.broker.resolve(&admin).await?;
     let topic = target.qualify_name(topic);
     let action = format!(
         "have broker {broker}, or a live one with a more complete log, lead {topic}/{partition} and lose the records that it lacks"

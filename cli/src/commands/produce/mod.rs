@@ -1,5 +1,6 @@
 //! `headwater produce`.
 
+mod fidelity;
 mod outcome;
 mod precheck;
 pub(crate) mod send;
@@ -13,6 +14,7 @@ use clap::builder::NonEmptyStringValueParser;
 use encoding_rs::Encoding;
 use headwater_client::{Acks, Compression, Header, ProducerConfig};
 
+use self::fidelity::{Fidelity, InputPartitions};
 use self::outcome::Report;
 use self::precheck::Precheck;
 use self::send::{Defaults, Sender};
@@ -35,7 +37,8 @@ Examples:
   headwater produce flights --file flights.ndjson
   headwater produce customers --file customers.csv --format csv --key-column id
   echo | headwater produce prices -k fig --tombstone
-  headwater consume flights -o ndjson | headwater produce flights-copy --format ndjson
+  headwater consume flights -o ndjson --keep-partitions |
+    headwater produce flights-copy --format ndjson --keep-partitions
 
 Formats:
   text    a line is a record: its value, or key and value with --key-separator
@@ -151,6 +154,12 @@ pub(crate) struct Args {
     /// Partition of every record [default: by key]
     #[arg(short, long, value_name = "N")]
     partition: Option<u32>,
+    /// Send each record of ndjson to the partition that its line names
+    #[arg(long, conflicts_with_all = ["partition", "rack", "repartition"])]
+    keep_partitions: bool,
+    /// Partition by key without a warning, even if the lines of ndjson name other partitions
+    #[arg(long, conflicts_with = "partition")]
+    repartition: bool,
     /// Send records without a key to leaders in this rack or zone, if it has any
     #[arg(long, value_name = "NAME", conflicts_with = "partition", value_parser = NonEmptyStringValueParser::new())]
     rack: Option<String>,
@@ -196,7 +205,7 @@ fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
     })
 }
 
-fn parse_header(text: &str) -> Result<(String, String), String> {
+pub(crate) fn parse_header(text: &str) -> Result<(String, String), String> {
     let (name, value) = text
         .split_once('=')
         .or_else(|| text.split_once(':'))
@@ -218,6 +227,11 @@ impl Args {
                 "--key-column, --delimiter, --header-line and --columns are for CSV",
             )
             .fix("write --format csv"));
+        }
+        if self.keep_partitions && format != InputFormat::Ndjson {
+            return Err(Failure::usage("--keep-partitions is for ndjson")
+                .why("no other format names a record's partition")
+                .fix("write --format ndjson"));
         }
         let text_only_flags = [
             ("--key-separator", self.key_separator.is_some()),
@@ -270,6 +284,16 @@ impl Args {
         })
     }
 
+    fn input_partitions(&self) -> InputPartitions {
+        if self.keep_partitions {
+            InputPartitions::Keep
+        } else if self.repartition || self.partition.is_some() {
+            InputPartitions::Ignore
+        } else {
+            InputPartitions::WarnOfMove
+        }
+    }
+
     fn extension(&self) -> Option<String> {
         Some(
             self.file
@@ -320,6 +344,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let failed = |error| Failure::from_client(&action, &error);
     // Look up the topic first, so that a missing one is reported before any input is read.
     let topic_info = client.admin().get_topic(&topic).await.map_err(failed)?;
+    let fidelity = Fidelity::new(args.input_partitions(), &topic_info);
     let config = ProducerConfig::new()
         .rack_aware(args.rack.is_some())
         .acks(args.acks.into())
@@ -356,7 +381,8 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     };
     let bar = session.ui.progress(source.size_bytes);
     let (rate, ui) = (args.rate, session.ui);
-    let mut sender = Sender::new(producer, defaults, precheck, rate, bar.clone(), ui);
+    let mut sender =
+        Sender::new(producer, defaults, precheck, rate, bar.clone(), ui).with_fidelity(fidelity);
     let mut chunks = source.start(options);
     let (read_result, stopped) = tokio::select! {
         read_result = sender.send_all(&mut chunks) => (read_result, None),

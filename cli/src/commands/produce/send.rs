@@ -11,6 +11,7 @@ use indicatif::ProgressBar;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
+use super::fidelity::Fidelity;
 use super::precheck::Precheck;
 use crate::failure::Outcome;
 use crate::records::parsed::ParsedRecord;
@@ -52,6 +53,8 @@ pub(crate) struct Sender {
     defaults: Defaults,
     /// `None` if no record can be rejected, or if rejections are not reported (`--acks none`).
     precheck: Option<Precheck>,
+    /// `None` if the input is not the user's.
+    fidelity: Option<Fidelity>,
     records_per_second: Option<u64>,
     bar: ProgressBar,
     ui: Ui,
@@ -99,6 +102,7 @@ impl Sender {
             producer,
             defaults,
             precheck,
+            fidelity: None,
             records_per_second: per_second,
             bar,
             ui,
@@ -107,6 +111,11 @@ impl Sender {
             deliveries: VecDeque::new(),
             stats: SendStats::default(),
         }
+    }
+
+    pub(super) fn with_fidelity(mut self, fidelity: Fidelity) -> Sender {
+        self.fidelity = Some(fidelity);
+        self
     }
 
     /// Sends records until the input ends, a record cannot be read, or a record cannot be stored.
@@ -134,7 +143,9 @@ impl Sender {
             }
             let records = chunk.records.len() as u64;
             for record in chunk.records {
-                self.send(record).await;
+                let line = record.line;
+                let record = self.prepare(record)?;
+                self.send(line, record).await;
                 if self.stats.failure.is_some() {
                     return Ok(());
                 }
@@ -157,14 +168,25 @@ impl Sender {
         self.stats
     }
 
-    async fn send(&mut self, record: ParsedRecord) {
+    fn prepare(&mut self, parsed: ParsedRecord) -> Outcome<ProducerRecord> {
+        let ParsedRecord {
+            line, partition, ..
+        } = parsed;
+        let mut record = self.defaults.apply(parsed);
+        if let Some(fidelity) = &mut self.fidelity {
+            for warning in fidelity.apply(line, partition, &mut record)? {
+                self.bar.suspend(|| self.ui.warn(warning));
+            }
+        }
+        Ok(record)
+    }
+
+    async fn send(&mut self, line: u64, record: ProducerRecord) {
         if let Some(per_second) = self.records_per_second {
             let due = Duration::from_secs_f64(self.submitted_count as f64 / per_second as f64);
             tokio::time::sleep_until(self.started + due).await;
         }
         self.submitted_count += 1;
-        let line = record.line;
-        let record = self.defaults.apply(record);
         let precheck = self.precheck.as_mut();
         let send_separately = precheck.is_some_and(|precheck| precheck.may_be_rejected(&record));
         if send_separately {

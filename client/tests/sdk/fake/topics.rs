@@ -163,7 +163,8 @@ impl ClusterService for Cluster {
         _request: Request<v1::ListBrokersRequest>,
     ) -> Result<Response<v1::ListBrokersResponse>, Status> {
         let brokers = brokers(&self.0.state());
-        Ok(Response::new(v1::ListBrokersResponse { brokers }))
+        let names = Vec::new();
+        Ok(Response::new(v1::ListBrokersResponse { brokers, names }))
     }
 
     async fn get_cluster(

@@ -6,6 +6,7 @@
 mod arguments;
 mod cluster;
 mod compacted;
+mod copies;
 mod gaps;
 mod groups;
 mod input;
@@ -19,6 +20,7 @@ mod restore;
 mod round_trip;
 mod sdk;
 mod security;
+mod spellings;
 mod tasks;
 mod terminal;
 mod tier;
