@@ -24,7 +24,6 @@ const SEGMENT_MIB: f64 = 128.0;
 const PART_MIB: f64 = 5.0;
 const FLUSH_INTERVAL_MS: f64 = 100.0;
 const OBJECT_MIB: f64 = 4.0;
-const SWEEP_INTERVAL_SECONDS: f64 = 10.0;
 const OBJECT_PRICE: f64 = PUT + FOLLOWERS * GET;
 
 /// The cluster configurations whose costs are compared. Each variant adds one feature to the
@@ -55,12 +54,11 @@ fn crossing(rate: f64) -> f64 {
     gib(rate, MONTH_HOURS) * CROSS_ZONE_GIB
 }
 
-/// The monthly price of the objects that one leader uploads to replicate through the bucket. It
-/// includes the periodic listing of those objects, and a listing costs as much as a PUT.
+/// The monthly price of the objects that one leader uploads to replicate through the bucket.
 fn transfers(rate: f64) -> f64 {
     let flushes = 1000.0 / FLUSH_INTERVAL_MS;
     let objects = flushes * (rate / flushes / OBJECT_MIB).ceil();
-    (objects * OBJECT_PRICE + PUT / SWEEP_INTERVAL_SECONDS) * MONTH_SECONDS
+    objects * OBJECT_PRICE * MONTH_SECONDS
 }
 
 /// The write rate of one leader at which replication through the bucket costs as much as the
@@ -192,7 +190,6 @@ fn the_cost_model_has_the_brokers_constants() {
         format!("PART_BYTES: usize = {PART_MIB} << 20;"),
         format!("TRANSFER_INTERVAL_MS: u64 = {FLUSH_INTERVAL_MS};"),
         format!("TRANSFER_OBJECT_BYTES: usize = {OBJECT_MIB} << 20;"),
-        format!("TRANSFER_SWEEP_INTERVAL_MS: u64 = {SWEEP_INTERVAL_SECONDS}_000;"),
         format!("TRANSFER_PUT_COST_BYTES: usize = {} << 10;", kib(PUT)),
         format!("TRANSFER_GET_COST_BYTES: usize = {} << 10;", kib(GET)),
     ] {
