@@ -135,7 +135,7 @@ fn a_silent_bucket_shrinks_an_isr_only_without_the_timeout() {
 #[test]
 fn brokers_keep_their_promises_without_enough_descriptors() {
     let mut counts = String::new();
-    for seed in 1..=3 {
+    for seed in 1..=25 {
         let outcome = run(Profile::Descriptors, seed, None, false);
         assert_eq!(outcome.failure, None, "seed {seed}");
         counts += &outcome.counts.to_string();
@@ -165,4 +165,14 @@ fn a_wrong_clock_that_is_trusted_or_leaves_its_dates_is_found() {
             (1..=20).filter_map(|seed| run(Profile::Clocks, seed, Some(bug), false).failure);
         assert!(failures.any(|it| it.contains(symptom)), "{bug:?}");
     }
+}
+
+#[test]
+fn the_transfer_objects_of_stopped_processes_are_deleted() {
+    let failure = |seed, bug| run(Profile::Transfers, seed, bug, false).failure;
+    let seed = (1..=20).find(|seed| {
+        let failure = failure(*seed, Some(Bug::TransferOrphansKept));
+        failure.is_some_and(|it| it.contains("is never deleted"))
+    });
+    assert_eq!(failure(seed.unwrap(), None), None);
 }

@@ -69,6 +69,7 @@ topics:
   local_retention_bytes: unlimited  # default
 tier:
   url: none  # default
+  transfer_url: none  # default
   credentials_dir: none  # default
   recovery_point: forever  # default
   upload_concurrency: auto  # default
