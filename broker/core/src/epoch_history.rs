@@ -33,9 +33,10 @@ impl EpochHistory {
     /// ends.
     ///
     /// This replica may know only the epochs of its local records, but a reader's log can diverge
-    /// at an earlier, tiered offset. `loss_epoch`, the last epoch with a recorded loss of records,
-    /// cannot rule that out: neither a restore nor the power failure of a sole replica is recorded
-    /// as a loss.
+    /// at an earlier, tiered offset. That is possible if `requested` precedes `loss_epoch`, the
+    /// last epoch with a recorded loss of records. It is also possible if `requested` precedes the
+    /// first local epoch, because some losses are not recorded: those from a restore, or from the
+    /// power failure of a sole replica.
     pub fn needs_tier(&self, requested: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let first = self.epochs.entries().first();
         let first_epoch = first.map_or(self.leader_epoch, |(epoch, _)| *epoch);

@@ -63,10 +63,10 @@ pub struct JournalLimits {
     /// open until then. A checkpoint starts at half this number. Once the limit is reached, further
     /// segments bypass the journal and are synced directly.
     pub files_max: usize,
-    /// The journal switches to its next block before the current block is full, once that block
-    /// holds this many bytes per unsynced segment. A switch is followed by a checkpoint, which
-    /// syncs those segments. Switching early keeps the checkpoint small, so that it does not stall
-    /// the syncs of appends.
+    /// Once the current block holds this many bytes per unsynced segment, the journal switches to
+    /// its next block, even if the current one is not full. Each switch is followed by a
+    /// checkpoint, which syncs those segments. Switching early keeps the checkpoint small, so that
+    /// it does not stall the syncs of appends.
     pub checkpoint_bytes_per_segment: u64,
     /// A block is filled with zeros ahead of its frames, in steps of this size. Syncing space that
     /// is only preallocated would be slower, because it also commits the file system's own journal.

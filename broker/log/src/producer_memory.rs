@@ -90,11 +90,10 @@ impl ProducerMemory {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the total usage above which producers of the largest tenants are evicted. As a
-    /// leader, this broker rejects new producers before the usage gets this high. As a follower, it
-    /// must store every producer that the partition's leader has accepted. So only the partitions
-    /// that it follows can push the usage past this threshold. The threshold does not depend on the
-    /// number of partitions.
+    /// Returns the total usage above which producers of the largest tenants are evicted. Only
+    /// followers can push the usage this high: a leader rejects new producers earlier, but a
+    /// follower must store every producer that its leader has accepted. The threshold does not
+    /// depend on the number of partitions.
     fn eviction_bytes(&self) -> usize {
         self.limit_bytes.saturating_add(self.limit_bytes / 3)
     }
@@ -268,9 +267,9 @@ impl Log {
         let memory = &account.share.memory;
         let used = account.share.tenant_bytes.load(Relaxed);
         let limit = memory.limit_of(used);
-        // There are two ways to limit the memory. At the tenant's limit, a leader rejects new
-        // producers. Only when the usage is a sixteenth above that limit does the log also forget
-        // the older batches of known producers.
+        // At the tenant's limit, a leader only rejects new producers. Known producers are affected
+        // only once the usage is a sixteenth above that limit: the log then forgets their older
+        // batches.
         let excess = used.saturating_sub(limit + limit / 16);
         if excess == 0 {
             return;

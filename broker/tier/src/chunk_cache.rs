@@ -86,9 +86,9 @@ impl ChunkCache {
         self.lock().bytes()
     }
 
-    /// Returns how many bytes of unread chunks one reader may hold: the space that unread chunks do
-    /// not use yet, but at most half of the cache. Three readers, for example, end up with a
-    /// quarter of the cache each, and the last quarter stays free for a new reader.
+    /// Returns how many bytes of unread chunks one reader may hold. This is the capacity minus the
+    /// unread chunks of all readers, but at most half of the capacity. For example, three readers
+    /// end up with a quarter of the cache each, and the last quarter stays free for a new reader.
     pub(crate) fn share_bytes(&self) -> u64 {
         (self.capacity_bytes - self.lock().unread.bytes).min(self.capacity_bytes / 2)
     }

@@ -177,9 +177,10 @@ impl Tier {
     /// Adds to `referenced` the objects of manifests that were written but never committed, and
     /// returns whether there are any such manifests.
     ///
-    /// A restore may prefer an uncommitted manifest to the committed one, so its objects must be
-    /// kept. That includes its objects for offsets that the committed manifest covers too: after a
-    /// compaction or a repeated upload, the two manifests hold those records in different objects.
+    /// A restore may prefer an uncommitted manifest to the committed one, so all objects of an
+    /// uncommitted manifest must be kept. This holds even where both manifests cover the same
+    /// offsets: after a compaction or a repeated upload, they hold those records in different
+    /// objects.
     async fn add_uncommitted(
         &self,
         job: &GcJob,

@@ -57,10 +57,9 @@ impl Entry {
         self.segment_bytes + u64::from(self.footer_bytes) + TRAILER_BYTES
     }
 
-    /// Returns the size counted for retention, which is normally `segment_bytes`. It is 0 for a
-    /// truncated entry, and if the object starts below this entry's range. The latter happens when
-    /// a segment grew after an earlier upload and was uploaded again, so that the two objects
-    /// overlap.
+    /// Returns the size counted for retention. It is normally `segment_bytes`, but 0 in two cases:
+    /// the entry is truncated, or its object overlaps the previous entry's. Objects overlap if a
+    /// segment has grown after its upload, and was then uploaded again.
     pub fn counted_bytes(&self) -> u64 {
         if self.is_truncated {
             return 0;
@@ -207,8 +206,8 @@ impl Manifest {
         if self.start == self.end && self.pages.is_empty() && self.entries.is_empty() {
             self.start = self.start.max(entry.start);
             self.end = self.start;
-            // Forget the epochs of the deleted records. After an unclean election, they may be
-            // later than those of the new records.
+            // The manifest has no records left, so forget their epochs. After an unclean election,
+            // the new records may have lower epochs than the deleted ones.
             self.epochs = Epochs::default();
         }
         assert_eq!(entry.start, self.end, "entries are contiguous");

@@ -21,9 +21,9 @@ use crate::{frame, keys, wire};
 
 const MAGIC: [u8; 4] = *b"HWTG";
 
-/// Backups are thinned out to one per time window, and older backups have longer windows. A window
-/// is at most the backups' age divided by this number: at most an hour, for example, for backups
-/// that are 4 hours old.
+/// Backups are thinned out to one per time window, and older backups have longer windows. A
+/// window's length is at most the age of its backups divided by this number. For example, backups
+/// that are 4 hours old have windows of at most one hour.
 const WINDOWS_PER_AGE: u64 = 4;
 
 /// All groups of each coordinator that responded, by partition of the groups topic.
@@ -43,9 +43,9 @@ pub struct OffsetBackups {
 }
 
 impl OffsetBackups {
-    /// Removes from `listings` the coordinators that need no new backup. A coordinator of this
-    /// broker that is missing from `listings` is not forgotten: a later round still compares its
-    /// offsets with its last backup.
+    /// Removes from `listings` the coordinators that need no new backup. If one of this broker's
+    /// coordinators is missing from `listings`, its last backup is still remembered, so that a
+    /// later round can compare the offsets with it.
     pub fn select(&mut self, listings: &mut GroupListings, image: &Image, own_id: BrokerId) {
         let is_own = |partition| coordinator_of(image, PartitionIdx(partition)) == Some(own_id);
         self.written.retain(|&partition, _| is_own(partition));
@@ -116,10 +116,10 @@ impl OffsetBackups {
     }
 }
 
-/// Whether a backup must be written again although its offsets are unchanged. A backup lists where
-/// each log ended (`old`), and a restore prefers a backup for which the tier has all records up to
-/// those ends. The current ends (`new`) can show that the tier may never get those records, for
-/// example after a leader change or a truncation.
+/// Whether a backup must be written again although its offsets are unchanged. `old` has the log
+/// ends that the backup lists, and `new` the current ones. A restore prefers a backup whose log
+/// ends the tier has reached. After a leader change or a truncation, for example, the tier may
+/// never get the records up to `old`.
 fn is_outdated(old: &LogEnds, new: &LogEnds) -> bool {
     old.partitions
         .iter()

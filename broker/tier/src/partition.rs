@@ -402,9 +402,9 @@ impl Partition {
         let ready = self.uploads.values().take_while(is_next);
         let uploaded: Vec<UploadedSegment> =
             ready.filter_map(|upload| upload.result.clone()).collect();
-        // A restore can use a manifest that was written but never committed. A newer manifest that
-        // ends earlier would hide some of its records, so wait until those have been uploaded
-        // again.
+        // A restore can use a manifest that was written but never committed. If the next manifest
+        // ended below such a manifest, it would hide some of its records from the restore. So wait
+        // until all segments below `written_end` have been uploaded again.
         let mut repeated = self.uploads.range(..self.written_end);
         if repeated.any(|(_, upload)| upload.result.is_none()) {
             return;

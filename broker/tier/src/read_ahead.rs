@@ -64,9 +64,9 @@ impl ReadAhead {
 }
 
 impl Tier {
-    /// Returns the turn of a position whose data was loaded ahead and has not been read yet, and
-    /// `None` for any other position. Turns number the positions in the order in which their
-    /// loading began. A reader that can choose among partitions should read the lowest turn first.
+    /// Returns the turn of a position: its number in the order in which read-ahead began to load
+    /// the positions. Returns `None` unless the position's data was loaded ahead and is still
+    /// unread. A reader that can choose among partitions should read the lowest turn first.
     /// Otherwise the data loaded for that reader would outgrow the cache.
     pub fn read_ahead_turn(&self, key: PartitionKey, offset: Offset) -> Option<u64> {
         self.read_ahead.positions().get(key, offset)?.turn

@@ -13,9 +13,9 @@ pub struct MemoryContext {
     /// the memory limit, so this value can exceed the limit, for example after a failover or an
     /// upgrade.
     ///
-    /// It is the highest total usage of the broker's coordinators, measured each time that a
-    /// coordinator has loaded or restored its state. When a coordinator stops, the value is capped
-    /// at the remaining usage.
+    /// Each time that a coordinator has loaded or restored its state, the value rises to the total
+    /// usage of the broker's coordinators. When a coordinator stops, it drops to the remaining
+    /// usage, if that is lower.
     pub stored_bytes: usize,
     /// Whether offsets from a backup are being committed. They are treated like state loaded from
     /// the log, so the limit does not apply.

@@ -65,8 +65,8 @@ impl GroupCoordinator<'_> {
             return Ok(());
         }
         let tenants = self.memory.tenants.get();
-        // Other tenants' groups lower this tenant's limit. Their transactional ids do not, because
-        // those have a limit of their own.
+        // A tenant's limit for groups shrinks as other tenants' groups use memory. Other tenants'
+        // transactional ids do not lower it, because transactional ids have a separate limit.
         let [other_groups, other_ids] =
             [self.memory.groups, self.memory.transactional_ids].map(|it| {
                 it.lock()

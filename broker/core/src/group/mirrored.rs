@@ -13,10 +13,10 @@ use super::state::CommittedOffset;
 use crate::ids::Revision;
 use crate::names::GroupKey;
 
-/// Each mirrored offset is stored with a [`CommitMirrored::serial`], the metadata revision at which
-/// it was copied. A mirror replaces an offset only if the stored serial is not higher than the
-/// mirror's serial. A restore may set the revision back, so it gives restored offsets this lowest
-/// serial, which lets the mirror replace them.
+/// The [`CommitMirrored::serial`] of offsets that were restored from a backup. A serial is a
+/// metadata revision, and a mirror never replaces an offset whose serial is higher than its own. A
+/// restore may set the revision back, so with their old serials the mirror could not update the
+/// restored offsets.
 pub(super) const LOWEST_SERIAL: NonZeroU64 = NonZeroU64::MIN;
 
 /// One group's part of a mirror's checkpoint, which copies the source's committed offsets. The
@@ -35,8 +35,8 @@ pub struct MirroredOffset {
     pub partition: PartitionKey,
     pub offset: Offset,
     pub metadata: String,
-    /// Whether this offset replaces a lower one that a local client has committed. Set for an
-    /// adopted topic, which already had records when the mirror linked it.
+    /// Whether this offset may replace a lower offset that a local client has committed. Set only
+    /// for an adopted topic: one that already had records when the mirror linked it to the source.
     pub replaces_own: bool,
 }
 

@@ -181,10 +181,10 @@ impl GroupCoordinator<'_> {
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
     fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
-        // A queue applies its reset policy only to the partitions that existed when it subscribed.
-        // It reads later partitions from the log start. A backup does not store which partitions
-        // are later ones. So treat all partitions as later ones, because the reset policy `latest`
-        // would skip the records of a partition that really was added later.
+        // A queue applies its reset policy to the partitions that existed when it subscribed, and
+        // reads newer partitions from the log start. A backup does not say which partitions are
+        // newer. So a restore treats all of them as newer: otherwise the reset policy `latest`
+        // could skip the records of a new partition.
         if self.memory.context.is_restoring && self.is_queue(key) {
             return 0;
         }

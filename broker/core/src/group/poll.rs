@@ -228,9 +228,9 @@ impl PollCall {
         if has_expired && self.is_leaving {
             Ok(Phase::Respond)
         } else if self.has_heartbeat {
-            // This call's heartbeat has already succeeded, so the rejection comes from a newer call
-            // of the same member, which has left or rejoined the group since. If this call joined
-            // again, it would undo the newer call.
+            // This call's heartbeat has already succeeded. So the rejection means that a newer call
+            // of the same member has left or rejoined the group since. Do not join again, which
+            // would undo that newer call.
             self.cursor.forget(|_| true);
             Ok(Phase::Respond)
         } else if self.join_count < JOINS_MAX {
@@ -257,8 +257,9 @@ impl PollCall {
         self.has_heartbeat = true;
         // A deposed coordinator may respond with an older assignment.
         if let Some(assignment) = assignment.filter(|it| it.epoch > self.cursor.epoch) {
-            // Look up all positions again: another member may have read a partition between the two
-            // assignments. Nothing is lost, because the cursor's positions are all committed.
+            // Look up all positions again: between this member's previous assignment and the new
+            // one, another member may have owned a partition and advanced its offset. Dropping the
+            // cursor's positions is safe, because they are all committed.
             let unknown = |key: PartitionKey| (key, Position::Unknown);
             let positions: BTreeMap<_, _> =
                 assignment.partitions.into_iter().map(unknown).collect();
@@ -284,9 +285,9 @@ impl PollCall {
         let mut starts = Vec::new();
         for (key, progress) in offsets {
             match progress.without_sentinel() {
-                // The group already has this offset, but this member has not committed it.
-                // `Advanced` marks a position as uncommitted, so the next call commits the offset
-                // even if no records were read.
+                // Start at the group's committed offset. Store it as `Advanced`, which means that
+                // this member has yet to commit it. The next call then commits the offset even if
+                // no records were read.
                 Progress::Committed(it) => self.cursor.set(key, Position::Advanced(it.offset)),
                 Progress::NoOffset => starts.push((key, Start::Requested)),
                 Progress::NewPartition => starts.push((key, Start::Earliest)),

@@ -25,8 +25,9 @@ pub struct RestoredOffsets {
     /// The revision of the recovered metadata. If the broker starts with older metadata, the
     /// recovery was abandoned, and these offsets do not apply.
     pub revision: Revision,
-    /// Whether to move the stored offsets that `groups` does not list back to the log start. Their
-    /// groups then process the input again, because the output that they produced may be lost.
+    /// Whether to rewind the offsets that are on the surviving disk but not in `groups`. They are
+    /// moved back to the log start, so that their groups process the input again. That is needed if
+    /// the output of those groups may be lost.
     pub rewinds_others: bool,
 }
 

@@ -381,9 +381,10 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
-            // A queue's state record for a partition includes the partition's offset, so write no
-            // separate offset record. Replaying an offset record drops the queue's state in that
-            // partition. If the log then ended before the state record, the state would be lost.
+            // Write no offset record for a partition that has queue state, because the queue's
+            // state record already includes the offset. An offset record would be harmful:
+            // replaying it clears the queue's state, which would be lost if the log ended between
+            // the two records.
             let offsets: Vec<_> = state
                 .offsets
                 .iter()

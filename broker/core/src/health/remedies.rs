@@ -75,8 +75,9 @@ pub(super) fn for_leaderless_partitions(image: &Image) -> String {
         );
     }
     // The remedy tells the operator to replace one broker and to accept the loss of its records.
-    // Prefer a broker that is not being replaced yet. As long as such a broker has a copy of the
-    // partition, none of the brokers that are being replaced holds the last copy.
+    // Only the holder of a partition's last copy needs that consent, and brokers that are already
+    // being replaced do not count as holding a copy. So prefer a broker that is not being replaced
+    // yet.
     let holders = leaderless().flat_map(|(_, _, partition)| &partition.replicas);
     let down = holders
         .filter_map(|id| image.broker(*id))

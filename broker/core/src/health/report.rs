@@ -51,9 +51,10 @@ impl ReportedFinding {
         self.reason == reason.name()
     }
 
-    /// Whether every broker derives this finding from its metadata. A finding about a recorded past
-    /// event is recognised by the command in its remedy. Its reason is ambiguous, because a broker
-    /// may report the same reason for its own disk.
+    /// Whether this finding is derived from the metadata, so that every broker reports it. For most
+    /// findings, the reason tells. But a past event in the metadata can have the same reason as a
+    /// problem with one broker's disk. Such events are recognised by their remedy, which contains
+    /// `CLEAR_COMMAND`.
     fn is_from_metadata(&self) -> bool {
         FROM_METADATA.iter().any(|it| self.has_reason(*it)) || self.remedy.contains(CLEAR_COMMAND)
     }

@@ -18,9 +18,10 @@ use crate::ids::BrokerId;
 pub struct OffsetBounds {
     /// No leader has appended at or above this offset.
     pub limit: Offset,
-    /// The most recent leader epochs, with their start offsets, of the log that holds the committed
-    /// records. Empty if the epochs are unknown. A leader must record its own log's epochs here
-    /// before it appends, and before it commits a record that the recorded epochs do not cover.
+    /// The most recent leader epochs of the log that holds the committed records, each with its
+    /// start offset. Empty if they are unknown. A leader must record its own log's epochs here
+    /// before it appends. It must also do so before it commits a record that the recorded epochs do
+    /// not cover.
     pub epochs: Epochs,
     /// Set when the partition may have lost committed records. Cleared once a leader has reported
     /// where its log ends.
@@ -36,9 +37,9 @@ pub struct OffsetBounds {
 /// skip (the gap) starts at that log end, so it is still unknown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct PendingLoss {
-    /// The number of offsets to skip beyond `OffsetBounds::limit`. It is 0 unless leaders may have
-    /// appended beyond that limit. They may have done so if a restore or a recovery started from
-    /// old metadata, or if no leader has reserved offsets yet.
+    /// The number of offsets to skip beyond `OffsetBounds::limit`. It is normally 0, because
+    /// leaders never append beyond that limit. But the limit may be too low in two cases: a restore
+    /// or a recovery has started from old metadata, or no leader has reserved offsets yet.
     pub margin: u64,
 }
 

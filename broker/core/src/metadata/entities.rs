@@ -297,9 +297,9 @@ impl Partition {
 /// The end of a replica's log, ordered by leader epoch and then by offset. If log A has a greater
 /// `LogEnd` than log B, then A has all of B's committed records.
 ///
-/// There is one exception. A leader can commit records of earlier epochs without appending a record
-/// of its own, so its `LogEnd` does not show its epoch. Log A may lack those records if that
-/// leader's epoch is later than A's.
+/// There is one exception. Suppose that B's replica has led in a later epoch than A's last, and
+/// committed records of earlier epochs without appending any of its own. B's `LogEnd` then does not
+/// show that later epoch, and A may lack those records.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
     /// The last leader epoch in the log, or `None` if nothing was ever written.

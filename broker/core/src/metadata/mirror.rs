@@ -21,9 +21,8 @@ pub struct Mirror {
     /// same.
     pub source_cluster: Option<String>,
     pub is_paused: bool,
-    /// A checkpoint copies the source's group offsets to this cluster. This is the Unix time at
-    /// which a completed checkpoint read those offsets. Later checkpoints may have completed
-    /// without being recorded here yet.
+    /// The Unix time at which the last recorded checkpoint read the source's group offsets, to copy
+    /// them to this cluster. Later checkpoints may have completed without being recorded here yet.
     pub checkpoint_time_ms: Option<i64>,
 }
 

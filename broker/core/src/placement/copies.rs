@@ -33,9 +33,9 @@ impl LogCopy {
         let Some(end) = partition.agreed_end(view, commit_mark) else {
             return LogCopy::without_recorded_epochs(view, commit_mark);
         };
-        // `end` covers only the part of the log that agrees with the metadata's leader epochs.
-        // Those parts of all replicas are prefixes of one log, so their end offsets alone rank
-        // them.
+        // `end` excludes any records that disagree with the leader epochs in the metadata. Without
+        // such records, all replicas' logs are prefixes of the same log. So the end offset is
+        // enough to rank them, and `epoch_start` and `committed` are not needed.
         LogCopy {
             end,
             epoch_start: Offset::ZERO,

@@ -49,10 +49,10 @@ impl Quorum {
 
     /// Renews the lease that lets this broker act as a partition leader.
     ///
-    /// A valid lease is extended whenever the quorum confirms a message from this broker. But a
-    /// quorum follower with outdated metadata may have missed a planned handover of a partition,
-    /// and the new leader waits for only one lease period. So a follower's lease counts at most
-    /// from the last time at which its metadata was current.
+    /// A valid lease is extended whenever the quorum confirms a message from this broker. On a
+    /// quorum follower, the lease starts no later than the last time at which its metadata was
+    /// current. The reason is that the follower may have missed a planned handover of a partition,
+    /// after which the new leader waits for only one lease period.
     ///
     /// After the lease has expired, other brokers may have taken over this broker's partitions.
     /// Renewal then also requires metadata that is up to date and shows this broker as unfenced.

@@ -11,9 +11,9 @@ use crate::limits::COMMIT_MARK_INTERVAL_MS;
 /// that the disk has lost some. A restarted leader does not serve reads based on it, because the
 /// leader's disk may have been restored from an old copy.
 ///
-/// The mark also stores a leader epoch. After the partition has lost records, the mark is written
-/// with a new epoch once a leader from after the loss has confirmed this log. So an epoch from
-/// before the loss means that the log may still hold records that the partition has given up.
+/// The mark also stores a leader epoch, which shows whether this log has been checked since the
+/// partition last lost records. The stored epoch advances past the loss only once a new leader has
+/// confirmed this log. Until then, the log may still hold records that the partition has given up.
 #[derive(Debug)]
 pub(super) struct CommitTracker {
     mark: CommitMark,
@@ -64,9 +64,9 @@ impl CommitTracker {
         self.mark.end
     }
 
-    /// Whether the persisted mark is beyond `log_end`, and no recorded loss explains that. The disk
-    /// has then lost committed records unnoticed, as when a volume drops unsynced writes while its
-    /// host keeps running.
+    /// Whether the disk has lost committed records without anyone noticing: the persisted mark is
+    /// beyond `log_end`, and no recorded loss explains that. This happens, for example, if a volume
+    /// drops unsynced writes while its host keeps running.
     pub(super) fn exceeds(&self, log_end: Offset) -> bool {
         !self.must_persist && !self.is_outdated && self.persisted.end > log_end
     }
@@ -114,9 +114,9 @@ impl CommitTracker {
         self.must_persist |= self.persisted.end > log_end;
     }
 
-    /// Whether the mark must be written. A change of the epoch alone needs no write, unless the
-    /// partition has lost records. An old epoch on disk is safe: at worst, the mark is treated as
-    /// outdated after a restart. It never blocks the truncation of lost records.
+    /// Whether the mark must be written. If only its epoch has changed, a write is needed only
+    /// after a loss of records. Otherwise the old epoch can stay on disk: at worst, a restarted
+    /// replica treats the mark as outdated, and an outdated mark blocks no truncation.
     pub(super) fn is_dirty(&self) -> bool {
         !self.is_outdated && (self.must_persist || self.mark.end > self.persisted.end)
     }

@@ -107,8 +107,9 @@ impl LocalLog {
     /// Drops the local copies of the records that the tier has compacted. Otherwise a reader could
     /// get a value from the disk, and then miss its tombstone in the tier.
     ///
-    /// Also drops the copies of tiered records whose transaction marker is lost. The marker that
-    /// replaces it may be an abort, which must not hide records that the tier has as committed.
+    /// Also drops the local copies of tiered records whose transaction marker is lost. The lost
+    /// marker may be replaced with an abort, which would hide those copies although the tier has
+    /// the records as committed.
     pub(super) fn drop_superseded_copies(&mut self, outputs: &mut Vec<Output>) {
         let to = self.tier_first_dirty_offset.max(self.superseded_end);
         if self.failed

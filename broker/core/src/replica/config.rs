@@ -54,9 +54,9 @@ pub struct ReplicaConfig {
 pub struct ReadOnly {
     /// The name of the mirror that writes to the topic, or empty if there is none.
     pub mirror: String,
-    /// Set to the topic's revision if all appends are forbidden, including the mirror's. A leader
-    /// that reports this revision has stopped appending, so its log end is final once no
-    /// transaction is open.
+    /// If all appends are forbidden, including the mirror's, the topic's revision. By reporting
+    /// this revision, a leader confirms that it has stopped appending. Its log end is then final,
+    /// once no transaction is open.
     pub stopped_revision: Option<Revision>,
 }
 

@@ -27,9 +27,9 @@ pub struct Fetch {
     /// Set if the follower refused to truncate to this offset, because it holds committed records
     /// at or after the offset.
     pub rejected_truncation: Option<Offset>,
-    /// Whether the follower fetches only to confirm that the leader holds the follower's records. A
-    /// follower does so if it is no longer a replica. It also does so if the partition has lost
-    /// committed records, and the follower may have to discard its copies of them.
+    /// Whether the follower fetches only to learn whether the leader has the follower's records. A
+    /// follower does so before it may have to discard its log: when it is no longer a replica, or
+    /// when the partition has lost committed records.
     pub is_leaving: bool,
     /// The follower lets tombstones below this offset be removed.
     pub local_tombstone_removal_offset: Offset,
@@ -117,8 +117,9 @@ pub struct FetchedRecords {
     pub batches: VecDeque<Batch>,
     /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
-    /// The leader's append time markers for the batches. They are sent only if a single upper bound
-    /// on the batches' append times would be too imprecise.
+    /// Pairs of an offset and the time at which the leader appended it. They are sent only if the
+    /// batches were appended over so long a time that one upper bound for all of them would be too
+    /// imprecise.
     pub append_markers: Vec<(Offset, i64)>,
     /// The leader's high watermark.
     pub high_watermark: Offset,

@@ -62,8 +62,9 @@ impl Follower {
 
     /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
-        // Do not fetch while received records wait for their leader epoch to be stored. Storing it
-        // changes the fetch request, so the leader would send those records again.
+        // Do not fetch while received records wait for their leader epoch to be stored. Storing the
+        // epoch changes the fetch request, and the leader would respond to the new request with the
+        // same records, because they are not in the log yet.
         let is_ready = self.pending_truncation.is_none()
             && self.records_awaiting_epoch.is_none()
             && !local.failed
@@ -86,9 +87,9 @@ impl Follower {
             },
             log_start: Some(local.durable_log_start),
             rejected_truncation,
-            // A follower also sets `is_leaving` while its log is unchecked since the partition lost
-            // records. A leader of any version responds to such a fetch, but does not resign in
-            // favour of the follower.
+            // After the partition has lost records, also set `is_leaving` until a leader has
+            // checked this log. The flag keeps the leader from resigning in favour of this
+            // follower, and leaders of all versions understand it.
             is_leaving: self.is_leaving || self.must_apply_loss,
             local_tombstone_removal_offset: local.local_tombstone_removal_offset,
         })
@@ -235,8 +236,8 @@ impl Follower {
                 self.log_match = LogMatch::Confirmed;
             }
             // The leader knows none of this log's epochs, so the log would normally be reset. But a
-            // reset keeps the log start, and a deletion of records that the partition has since
-            // lost may have advanced that start. So discard the log and copy it again.
+            // reset keeps the log start, which may be wrong after a loss: it may come from a
+            // deletion that was lost too. So discard the log and copy it again.
             Ok(_) if self.must_apply_loss && diverged.epoch.is_none() => {
                 self.log_match = LogMatch::MustCopyAgain;
             }

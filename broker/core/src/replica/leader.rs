@@ -62,8 +62,9 @@ pub(super) struct Leader {
     /// no records in the meantime.
     resign_in_favor_of: Option<Peer>,
     reservations: Reservations,
-    /// Set if the truncation of conflicting records after a loss was impossible. The leader then
-    /// keeps those records, and continues its recovery.
+    /// Set if, after a loss, this log conflicts with the leader epochs in the metadata, but can be
+    /// neither truncated nor reset. The leader then keeps the conflicting records, and continues
+    /// its recovery.
     keeps_conflict: bool,
     /// Appends that wait until the current epoch is durable in the epochs file, and until the quorum
     /// has granted their offsets.
@@ -112,10 +113,10 @@ impl Leader {
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
-        // The commit mark (the persisted high watermark) stores an epoch, which shows whether the
-        // log was checked after a loss. Keep the old epoch while the log conflicts with the tier.
-        // If this leadership ends before the log is reset, the next election must still detect the
-        // conflict.
+        // While this log conflicts with the tier, do not store the new epoch in the commit mark
+        // (the persisted high watermark). A new epoch there would say that the log has been checked
+        // since the loss. If this leadership then ended before the log is reset, the next election
+        // would miss the conflict.
         if !local.conflicts_with_tier {
             local.committed.lead(epoch, local.loss_epoch);
         }
@@ -127,9 +128,9 @@ impl Leader {
         let others = followers.iter().map(|peer| peer.broker);
         self.removal_offsets
             .reset(in_sync, others.chain(absent.iter().copied()));
-        // A follower that copies a compacted log also copies how far that log is compacted, which can
-        // be beyond its own end. As the leader it appends new records there, so it must not count
-        // those offsets as compacted.
+        // A follower that copies a compacted log takes over the leader's first dirty offset, which
+        // can be beyond the follower's own log end. Lower that offset now, or the records that this
+        // replica appends as the leader would count as compacted.
         local.log.rewind_compaction(local.log.end());
         if partition_epoch != self.in_sync.partition_epoch() {
             self.resign_in_favor_of = None;

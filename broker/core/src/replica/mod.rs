@@ -322,9 +322,9 @@ impl Replica {
         self.assert_newer_epoch(epoch);
         self.local.supersede_open_transactions();
         self.local.log.backdate_active_segment(context.now);
-        // A former follower knows only upper bounds of its records' append times, so the records
-        // may be older than they seem. Roll the segment now, so that they reach the tier within the
-        // recovery point.
+        // Roll the active segment now, so that its records reach the tier within the recovery point
+        // (the configured maximum delay). They may be older than they seem, because a follower
+        // knows only upper bounds of its records' append times.
         if self.local.config.has_recovery_point {
             self.local.log.expire_active_segment();
         }
@@ -356,8 +356,9 @@ impl Replica {
             // that compaction has relied on. Cancel the running pass, because its result could
             // raise that end after a truncation has been checked against it.
             log.cancel_pass();
-            // A replica that can be elected has led or followed since the loss, so it keeps its
-            // log. Compaction only has to forget the offsets beyond the log end.
+            // A replica that is eligible for election has already led or followed since the loss,
+            // so its log is valid and stays. Only the compaction state for offsets beyond the log
+            // end must be dropped.
             if is_electable {
                 log.rewind_compaction(log.end());
             }

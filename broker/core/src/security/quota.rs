@@ -56,9 +56,9 @@ impl Security {
             .collect()
     }
 
-    /// Returns the namespace of an identity from a token or a certificate. The name of such an
-    /// identity includes no namespace. It counts as part of a namespace if all topics that it may
-    /// use are in that namespace.
+    /// Returns the namespace of an identity that comes from a token or a certificate. Such an
+    /// identity has no namespace in its name. So it belongs to a namespace only if all topics that
+    /// it may use are in that namespace.
     fn granted_namespace<'a>(&'a self, identity: &'a Identity) -> Option<&'a str> {
         let accounts = self
             .accounts_of(identity)

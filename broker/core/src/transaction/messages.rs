@@ -122,8 +122,9 @@ pub enum Request {
     },
     /// The marker for [`Participant::Offsets`]. The response is [`Response::Done`].
     EndOffsets(Decision),
-    /// Whether the current coordinator of a [`Participant::Offsets`] has itself received pending
-    /// offsets from this producer id. The response is [`Response::HasReceivedOffsets`].
+    /// Asks the coordinator of a [`Participant::Offsets`] whether this producer id has sent it
+    /// pending offsets. Offsets that the coordinator has only replayed from its log do not count.
+    /// The response is [`Response::HasReceivedOffsets`].
     HasReceivedOffsets(i64),
 }
 

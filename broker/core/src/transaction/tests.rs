@@ -536,7 +536,8 @@ fn a_commit_becomes_an_abort_after_a_participants_loss_and_the_producer_continue
         let transaction = harness.add_offsets(producer);
         harness.stage(&transaction, None, 5).unwrap();
         harness.set_loss_epoch(lost, 3);
-        // After the loss, the participant's new leader adds the participant again.
+        // After the loss, the participant is added to the transaction again, as its new leader
+        // would request.
         harness.serial(producer, lost);
         harness.restart();
 

@@ -151,9 +151,9 @@ impl Filter {
                 self.result.removed_records += u64::from(removed);
                 Some(filtered)
             }
-            // The batch could not be filtered, but lies below the log start, so it does not count
-            // as unreadable. Keep it unchanged: a new replica copies the whole segment, and its log
-            // may start lower than this one.
+            // The batch could not be filtered. It lies below the log start, so do not report it as
+            // unreadable. But keep it unchanged, because a new replica copies the whole segment,
+            // and may have a lower log start than this replica.
             _ if header.end_offset() <= self.deleted_end => None,
             Ok(Retained::Some(_)) | Err(_) => {
                 self.mark_unreadable(header.base_offset);

@@ -101,10 +101,9 @@ impl Log {
         };
     }
 
-    /// Lowers the tombstone removal offset that this follower took over from an earlier leader
-    /// while its log was empty. The new leader's log may not be compacted that far, so the caller
-    /// passes the new leader's offset. If that changes anything, the next append needs a new
-    /// [`Log::begin_epoch`].
+    /// Lowers the tombstone removal offset to that of a new leader. A follower with an empty log
+    /// takes this offset over from its leader, but a new leader's log may not be compacted that
+    /// far. If anything changes, the next append needs a new [`Log::begin_epoch`].
     pub fn lower_inherited_tombstone_removal_offset(&mut self, tombstone_removal_offset: Offset) {
         let first_dirty_offset = tombstone_removal_offset.max(self.end());
         if first_dirty_offset < self.compaction().first_dirty_offset {

@@ -18,9 +18,9 @@ pub struct Progress {
     pub tombstone_removal_offset: Offset,
     /// A sample of the finished compaction passes, oldest first. Each entry has the offset of the
     /// pass's [last record](PassResult::last_record), and the wall-clock time at which the pass
-    /// ended. `tombstone_removal_offset` advances only to these offsets, and tombstones and markers
-    /// are removed only below it. So a log always keeps its last record and the transaction markers
-    /// after that record.
+    /// ended. These offsets are the only values to which `tombstone_removal_offset` advances. No
+    /// tombstone or marker at or above that offset is removed, so a log always keeps its last
+    /// record and the transaction markers after it.
     pub passes: Vec<(Offset, i64)>,
     /// A lower bound on the offset of the first tombstone. `None` if there is no tombstone below
     /// `first_dirty_offset`.

@@ -45,10 +45,10 @@ impl Tier {
                         .to_owned(),
                 });
             };
-            // Apply an abort only to the offsets of the object whose footer lists it. The abort may
-            // be wrong for other objects if the partition has lost committed records: other
-            // transactions may have reused the later offsets, and an earlier object may have been
-            // uploaded when the same transaction counted as committed.
+            // Apply an abort only to the offsets of the object whose footer lists it. After a loss
+            // of committed records, the abort may be wrong for other objects. In a later object,
+            // other transactions may have reused the offsets. An earlier object may have been
+            // uploaded while this transaction still counted as committed.
             let aborted = footer
                 .aborted
                 .as_slice()

@@ -12,9 +12,9 @@ use super::{Candidate, Lineage, RestoreParameters};
 /// The criteria by which a new cluster chooses the cluster to restore from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Search {
-    /// The id of the cluster being created. A restore can fence the old cluster, which means taking
-    /// over its objects. If this cluster did so in an earlier attempt to restore, it can still
-    /// choose that old cluster.
+    /// The id of the cluster being created. An earlier attempt at this restore may already have
+    /// fenced the old cluster, which means taking over its objects. A fence with this id does not
+    /// keep the search from choosing that old cluster again.
     pub new_cluster: Uuid,
     /// The name of the `Cluster` resource on Kubernetes.
     ///

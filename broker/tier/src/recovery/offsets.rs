@@ -38,8 +38,8 @@ pub(super) struct SurvivingCopies {
     pub(super) revision: Revision,
     /// The partitions with any local copy. Their ends are unknown until the logs are opened.
     pub(super) partitions: BTreeSet<PartitionKey>,
-    /// The partitions whose local copy had all committed records at `revision`. The value is the
-    /// latest leader epoch whose leader took over without all committed records, or 0 if none did.
+    /// The partitions whose local copy had all committed records at `revision`. Each maps to the
+    /// leader epoch in which the partition last lost committed records, or to 0 if it never has.
     pub(super) complete: BTreeMap<PartitionKey, LeaderEpoch>,
     /// The coordinators whose offsets on this disk are safe to keep: the disk has every record that
     /// was written before their commits.
@@ -55,10 +55,10 @@ pub struct OffsetPlan {
     /// The offsets that were lowered, because they were past the end of their partition.
     pub lowered_offsets: Vec<LoweredOffset>,
     pub repeated_records: Vec<RepeatedRecords>,
-    /// The groups that may skip input whose output was lost. A backup of offsets normally lists
-    /// where each log ended at that time, which shows whether the output has survived. For these
-    /// groups, either the backup has no such list, or [`OffsetChoice::Newest`] chose the backup
-    /// although records are missing.
+    /// The groups that may skip input whose output was lost. To rule that out, a restore compares
+    /// the recovered logs with the log ends that a backup of offsets lists. For these groups,
+    /// either the backup lists no log ends, or [`OffsetChoice::Newest`] has chosen it although
+    /// records are missing.
     pub unchecked_groups: Vec<String>,
     /// The backups that could not be read. An older backup was used in place of each.
     pub unreadable_objects: Vec<UnreadableObject>,
@@ -154,9 +154,9 @@ impl OffsetPlanner<'_> {
             .partition(key)
             .and_then(|scan| scan.manifest.as_ref());
         let tier_end = manifest.map_or(Offset::ZERO, |manifest| {
-            // The backup saw the log end at `end`, in the epoch `end.leader_epoch`. If records were
-            // lost afterwards, a later leader may have written other records below that offset. So
-            // count the tier's records only up to where a later epoch starts.
+            // `end` is the log end that the backup has recorded. If records were lost after the
+            // backup, a later leader may have written different records below that offset. So count
+            // the tier's records only up to the start of the first epoch after `end.leader_epoch`.
             let later = manifest
                 .epochs
                 .entries()
@@ -189,10 +189,10 @@ impl OffsetPlanner<'_> {
         let shows_deletions = |later: Revision| {
             revision <= later && revision.recovery_count() == later.recovery_count()
         };
-        // A topic has vanished if its objects are gone from the bucket, or if a newer topic has its
-        // name. It counts as deleted, even if the surviving disk keeps its copy. Otherwise its
-        // missing objects would look like lost output, and the groups would resume from an older
-        // backup.
+        // A vanished topic counts as deleted, even if the surviving disk keeps its copy. A topic
+        // has vanished if its objects are gone from the bucket, or if a newer topic has its name.
+        // If it did not count as deleted, its missing objects would look like lost output, and the
+        // groups would resume from an older backup.
         source
             .vanished_topics
             .iter()
@@ -203,9 +203,9 @@ impl OffsetPlanner<'_> {
     }
 
     /// Adds a group to the plan. Each partition gets the lower of two offsets: the one in the
-    /// `newest` backup, and the one in the chosen backup (`earlier`). If the chosen backup has
-    /// none, the partition gets the log start, because a client that finds no offset may start at
-    /// the end.
+    /// `newest` backup, and the one in the chosen backup (`earlier`). If the chosen backup has no
+    /// offset for a partition, the log start is used. Leaving the offset unset would not do,
+    /// because a client might then start at the log end.
     fn resume(&self, newest: GroupOffsets, earlier: Option<&GroupOffsets>, plan: &mut OffsetPlan) {
         let mut earlier: BTreeMap<_, _> = earlier
             .iter()
@@ -258,12 +258,12 @@ impl OffsetPlanner<'_> {
     }
 }
 
-/// Returns the offset up to which the partition was uploaded before a quorum recovery happened.
-/// Only recoveries after the leader epoch `epoch` count.
+/// Returns the offset up to which the partition was uploaded before the first quorum recovery after
+/// the leader epoch `epoch`. Without such a recovery, this is the manifest's end.
 ///
 /// Uploads after such a recovery do not prove that a group's output survived. The recovery may have
-/// aborted the transaction that wrote the output. It may also have lost the output, which no longer
-/// shows once those offsets have been deleted.
+/// aborted the transaction that wrote the output. It may also have lost the output, and such a loss
+/// leaves no trace once those offsets have been deleted.
 fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     let is_before = |other: LeaderEpoch| {
         other.0 / RECOVERY_LEADER_EPOCH_GAP <= epoch.0 / RECOVERY_LEADER_EPOCH_GAP

@@ -39,10 +39,10 @@ impl Cut {
             return;
         } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
             // This timestamp is far older than the requested time, so it does not show when its
-            // batch was appended. `end` may already point at an earlier batch with a timestamp
-            // after the requested time. But if the timestamps before and after that batch keep
-            // rising, as in 10, 900, 11, the 900 may come from a producer with a wrong clock. So
-            // keep all batches so far, and report the uncertainty.
+            // batch was appended. Suppose that the requested time is 500, and the timestamps are
+            // 10, 900 and now 11. `end` points at the batch with 900. But 10 and 11 are in order,
+            // so the 900 may come from a producer with a wrong clock. Keep all batches so far, and
+            // report the uncertainty.
             self.end = None;
             self.is_uncertain = true;
         }

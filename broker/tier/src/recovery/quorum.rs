@@ -175,11 +175,11 @@ impl QuorumRecovery {
         };
         let defaults = EffectiveConfig::default();
         let groups = own.groups_topic().and_then(|id| own.topic_by_id(id));
-        // A group's offsets are safe only if its output survives, and output can be part of a
-        // transaction. A transaction's offsets can be committed before its markers reach the output
-        // partitions. If the coordinator's decision to commit is then lost, the output on this disk
-        // is aborted. The decisions are stored in the groups topic, so output is safe only if the
-        // disk has all partitions of that topic.
+        // A group's offsets are safe only if its output survives. If the output is part of a
+        // transaction, the offsets can be committed before the markers reach the output partitions.
+        // The output then survives only with the coordinator's decision to commit; without it, the
+        // transaction is aborted. Those decisions are stored in the groups topic, so the disk must
+        // have all partitions of that topic.
         let mut coordinators = groups.into_iter().flat_map(Topic::keyed_partitions);
         let has_decisions =
             coordinators.all(|(key, _)| self.local_copy(key) == LocalCopy::Complete);

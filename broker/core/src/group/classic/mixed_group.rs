@@ -76,8 +76,8 @@ impl GroupCoordinator<'_> {
         Ok(())
     }
 
-    /// Whether a classic request must be handled as coming from a member of a mixed group. That
-    /// requires a mixed group that still has members, because an empty mixed group becomes classic
+    /// Whether the group is a mixed group with members. Classic requests to such a group are
+    /// handled in this module. An empty mixed group does not count, because it becomes classic
     /// again.
     pub(in crate::group) fn hosts_classic_members(&self, key: &GroupKey) -> bool {
         let group = self.state.groups.get(key);

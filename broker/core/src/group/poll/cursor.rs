@@ -33,7 +33,8 @@ impl Position {
         }
     }
 
-    /// Returns the offset, if it is to be committed under this condition.
+    /// Returns the offset to commit with `condition`. Returns `None` if this position needs no
+    /// commit, or needs one with another condition.
     fn uncommitted(self, condition: CommitCondition) -> Option<Offset> {
         match (self, condition) {
             (Position::Advanced(offset), CommitCondition::NotBehind)

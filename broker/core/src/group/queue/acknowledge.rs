@@ -105,8 +105,8 @@ impl Partition {
             }
         }
         self.reason_bytes = reason_bytes;
-        // Locks are not stored: a locked record is stored as available. So renewing or returning it
-        // leaves nothing new to write.
+        // The stored state does not include locks: a locked record is stored as available. `Renew`
+        // and `Return` affect only the lock, so they leave nothing to write.
         self.is_dirty |= !matches!(range.outcome, Outcome::Renew | Outcome::Return);
     }
 

@@ -29,9 +29,9 @@ impl GroupCoordinator<'_> {
     pub(crate) fn flush_queues(&mut self) {
         let now_ms = self.context.now.monotonic_ms;
         // Nothing can be written while the disk is full or the lease has expired, so timers and
-        // unwritten changes must wait. The deferred responses are still sent. No response depends
-        // on an unwritten change, because requests that change a partition are rejected during that
-        // time.
+        // unwritten changes must wait. The deferred responses can still be sent. None of them
+        // depends on an unwritten change, because requests that would change a partition are
+        // rejected in that state.
         if !self.context.storage_full && !self.context.lease_expired {
             let queues = &mut self.state.queues;
             let due = queues

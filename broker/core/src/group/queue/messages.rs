@@ -28,9 +28,9 @@ pub enum Request {
     Topics,
     /// Asks where to read these partitions next. The response is [`Response::Positions`].
     Positions(Vec<PartitionKey>),
-    /// Like `Positions`, but waits until a reader at one of the `known` positions would miss
-    /// records, for example because an earlier record was released. Newly produced records do not
-    /// end the wait.
+    /// Like `Positions`, but waits until one of the `known` positions is outdated in a way that
+    /// would make its reader miss records. That happens, for example, when a worker releases an
+    /// earlier record. Newly produced records do not end the wait.
     Watch {
         known: Vec<(PartitionKey, Position)>,
         wait_ms: u32,

@@ -60,8 +60,8 @@ pub(super) struct Partition {
     pub(super) epochs: RecentEpochs,
     /// Whether the partition has changes that are not yet written to the coordinator's log.
     pub(super) is_dirty: bool,
-    /// No record is delivered until the groups topic is committed up to this offset. That ensures
-    /// that the partition's start offset is durable first.
+    /// The offset in the groups topic after the record that set this partition's start offset.
+    /// Deliveries wait until that record is committed, so that the start offset is durable first.
     pub(super) start_written_end: Offset,
     /// The attempt number of the dead-letter call in flight.
     pub(super) attempt: Option<u64>,

@@ -136,8 +136,8 @@ impl ActiveCoordinator {
 /// coordinator may still serve its outdated state.
 fn conflicts_with_predecessor(request: &Request) -> bool {
     match request {
-        // A producer that is not a member could read the old offsets from the previous coordinator,
-        // and repeat a transaction.
+        // A producer that is not a group member could read the old offsets from the previous
+        // coordinator, and then process the input of this transaction a second time.
         Request::CommitInTransaction(commit) => commit.member.is_none(),
         // Records must not be delivered yet. Otherwise a worker could accept a record here, and the
         // previous coordinator could still deliver the same record again.

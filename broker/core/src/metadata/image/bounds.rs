@@ -214,10 +214,9 @@ impl Image {
 }
 
 impl Partition {
-    /// A restore or a recovery starts from old metadata, which may show a pending loss. A leader
-    /// may since have skipped the offsets of that loss, including the extra `margin`, and written
-    /// beyond them. Assumes that the leader did skip them, and so moves the margin into the offset
-    /// limit.
+    /// Raises the offset limit by the margin of a pending loss, as if a leader had already skipped
+    /// those offsets. A restore or a recovery must assume this, because it starts from old
+    /// metadata: the loss may have been handled since, and records written beyond the margin.
     pub(super) fn assume_pending_gap(&mut self) {
         if let Some(bounds) = self.bounds.as_mut().map(Arc::make_mut)
             && let Some(loss) = &mut bounds.pending_loss
@@ -256,8 +255,9 @@ impl OffsetBounds {
             end: self.limit.max(reservation.end).plus(loss.margin),
         };
         while let Some(touched) = self.gaps.pop_if(|gap| new.start <= gap.end) {
-            // The merged gap keeps the epoch in which its start was recorded. A log that has the
-            // earlier gap's fillers then does not count as having missed it.
+            // When the new gap is merged with an earlier gap, keep the earlier gap's epoch. With
+            // the new epoch, `agreed_end` would conclude that a log has missed the earlier loss,
+            // even if that log has the earlier gap's fillers.
             if touched.start < new.start {
                 new.leader_epoch = touched.leader_epoch;
                 new.start = touched.start;

@@ -46,9 +46,10 @@ impl Image {
         }
     }
 
-    /// Returns the feature level that a broker must support to use this image. An older broker
-    /// would ignore a pause of cleanup, so an image with a pause requires `RECOVERY_LEVEL`. The
-    /// cluster's own feature level stays as it is, because raising it could start compaction.
+    /// Returns the feature level that a broker must support to use this image. While cleanup is
+    /// paused, that is at least `RECOVERY_LEVEL`, because an older broker would ignore the pause.
+    /// The pause does not raise the cluster's own feature level, because that could start
+    /// compaction.
     pub(in crate::metadata) fn required_feature_level(&self) -> u32 {
         match self.cleanup_pause {
             Some(_) => self.feature_level.max(RECOVERY_LEVEL),

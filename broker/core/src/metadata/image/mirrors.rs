@@ -133,8 +133,9 @@ impl Image {
         if topic.is_read_only == is_read_only {
             return Ok(Applied::NoChange);
         }
-        // The link forbids the change only if its mirror exists. After a restore, a topic can be
-        // linked to a mirror that is newer than the restored snapshot, and so is missing.
+        // A topic that a mirror owns must stay read-only. But allow the change if that mirror does
+        // not exist. This can happen after a restore, if the mirror was created after the restored
+        // metadata snapshot.
         let link = topic.unpromoted_link();
         if let Some(link) = link.filter(|link| self.mirrors.contains_key(&link.mirror)) {
             return Err(mirrored(topic, link, "read_only"));

@@ -133,9 +133,10 @@ impl Image {
     /// broker until that broker is fenced.
     fn awaits_confirmation(&self, partition: &Partition, live: &LiveBrokers) -> bool {
         let complete = partition.isr.iter().chain(&partition.eligible);
-        // Also count the replicas that the move started from, if their brokers are live. Such a
-        // replica may have all committed records without being listed in `eligible`: lowering the
-        // replication factor can lower the minimum ISR, and the replica then loses its eligibility.
+        // A move waits for the confirmation only if it removes a complete copy. The move's original
+        // replicas on live brokers count as complete too, even if they are not in `eligible`.
+        // Lowering the replication factor can lower the minimum ISR, which makes a replica
+        // ineligible although it has all committed records.
         let running = partition
             .moving_from
             .iter()

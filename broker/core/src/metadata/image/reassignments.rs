@@ -104,10 +104,10 @@ impl Image {
     /// Sets a topic's replication factor to the smallest replica count of its partitions. The
     /// default minimum ISR follows the factor.
     ///
-    /// A restore can leave partitions with fewer replicas than the factor, and those must not lower
-    /// it. So from `RECOVERY_LEVEL` on, only the partitions that the command shrinks can lower the
-    /// factor. `reduced_count` is their smallest new replica count, or `usize::MAX` if there are
-    /// none.
+    /// From `RECOVERY_LEVEL` on, the factor drops only if the command itself removes replicas.
+    /// Otherwise the partitions that a restore has left with too few replicas would lower it.
+    /// `reduced_count` is the smallest new replica count among the partitions that lose replicas,
+    /// or `usize::MAX` if none does.
     fn update_replication_factor(&mut self, id: TopicId, reduced_count: usize) {
         let revision = self.next_revision();
         let keeps_missing_replicas = self.supports_feature_level(RECOVERY_LEVEL);

@@ -71,9 +71,9 @@ impl Image {
         let mut damaged_in_sync = partition.damaged.clone();
         damaged_in_sync.retain(|id| partition.isr.contains(id));
         let has_intact_peer = in_sync_peer_count > count_usable_peers(&damaged_in_sync);
-        // If this damaged replica is the target of a move, the move may be waiting for its repair.
-        // The repair must then not wait for the replicas that the move removes, because they may
-        // never catch up.
+        // Avoid a deadlock if this damaged replica is the target of a move: the move may be waiting
+        // for the repair. The repair must then not wait for the replicas that the move removes,
+        // which may never catch up.
         let mut other_targets = partition.moving_to.iter().filter(|id| **id != broker);
         let may_block_move = partition.moving_to.contains(&broker)
             && other_targets.all(|id| partition.isr.contains(id))

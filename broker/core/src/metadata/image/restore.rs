@@ -221,8 +221,9 @@ fn clear_replicas(topic: &mut Topic) {
         *loss_epoch = LeaderEpoch::default();
         *epoch += 1;
         *tier = None;
-        // Forget the recorded deletion of records, which every leader would apply again. The tier
-        // alone then decides where a restored log starts, so a restore can undo a deletion.
+        // The metadata records the offset below which records were deleted, and every leader
+        // applies that deletion. Clear the offset, so that only the tier decides where a restored
+        // log starts. A restore can thus undo a deletion.
         if let Some(bounds) = bounds {
             Arc::make_mut(bounds).deleted_end = Offset::ZERO;
         }

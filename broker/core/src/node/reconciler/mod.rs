@@ -250,8 +250,9 @@ impl Reconciler {
     }
 
     /// If a topic's read-only state has changed, sends the new state to its replicas, so that a new
-    /// leader does not append under the old state. The message has to carry a whole replica
-    /// configuration. Its minimum ISR size is still the old value from `before`.
+    /// leader does not append under the old state. The message carries a whole replica
+    /// configuration. It keeps the minimum ISR size from `before`, because a lower minimum must
+    /// apply only after the new roles.
     fn configure_read_only(&self, host: &mut impl ReplicaHost, before: &Image, topic: TopicId) {
         if let Some((old, new)) = before.topic_by_id(topic).zip(self.image.topic_by_id(topic))
             && ReadOnly::of(old) != ReadOnly::of(new)

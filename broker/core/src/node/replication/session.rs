@@ -61,7 +61,8 @@ struct FollowedPartition<P> {
     is_watched: bool,
     /// The [`bounds`] last sent to the follower.
     sent_bounds: Option<[Offset; 3]>,
-    /// Whether the pending fetch has had no response yet, not even a forced empty one.
+    /// Whether the leader has not responded to the pending fetch yet. Also cleared when an empty
+    /// response is forced for an offline replica, so that this happens only once per fetch.
     lacks_response: bool,
     /// See [`FetchUpdate::has_readers`].
     has_readers: bool,

@@ -42,9 +42,9 @@ pub(super) struct Truncation {
 }
 
 /// Whether a truncation would remove records that may have been committed before the partition's
-/// last recorded loss. The commit mark (the persisted high watermark) can lag behind the commits,
-/// so any record above it may have been committed too. If a loss has reset the mark, the result is
-/// therefore true whenever the truncation removes a record.
+/// last recorded loss. Until a leader has checked this log after the loss, every removed record
+/// counts. The commit mark (the persisted high watermark) cannot rule any out, because it can lag
+/// behind the commits.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
     local.committed.is_outdated() && from < local.log.end()

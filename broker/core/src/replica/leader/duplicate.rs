@@ -20,10 +20,10 @@ pub(super) fn duplicate_of(appended: AppendedBatch, has_append_time: bool) -> Ou
 /// Checks whether a batch is a retry of the stored batch with the same sequence numbers, and if so
 /// returns the outcome of the original append.
 ///
-/// Some requests require a comparison of the two batches' contents. That is impossible if the
+/// Some requests require a comparison of the two batches' contents, which is impossible if the
 /// stored batch is damaged or only in the tier. The result is then `None`, because wrongly treating
-/// a new batch as a retry would lose its records. As an exception, a batch from a request with a
-/// produce cursor counts as a retry if the stored batch is only in the tier.
+/// a new batch as a retry would lose its records. Requests with a produce cursor are an exception,
+/// see below.
 pub(super) fn match_retry(
     local: &LocalLog,
     append: &Append,

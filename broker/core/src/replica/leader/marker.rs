@@ -35,8 +35,9 @@ impl Leader {
         if marker.outcome == TransactionOutcome::Abort {
             self.check_replayed(&local.log, id)?;
         }
-        // A marker's producer epoch is at most one above that of its transaction's batches. So any
-        // transaction whose epoch is more than one below the marker's has already ended.
+        // A marker has the producer epoch of its transaction's batches, or that epoch plus one. So
+        // any open transaction with an epoch below `producer_epoch - 1` is an earlier transaction,
+        // whose marker was lost.
         let producer = Producer {
             id,
             epoch: marker.producer_epoch - 1,
@@ -98,9 +99,10 @@ impl Leader {
         self.write_marker(local, context, marker, receipt, outputs)
     }
 
-    /// Returns the damaged offsets that were skipped when the transaction state was rebuilt.
-    /// Followers trust the offsets in a marker, so the leader must not derive a marker from such
-    /// incomplete state. Returns `None` if the partition has no other replicas to mislead.
+    /// Returns the damaged offsets that were skipped when the transaction state was rebuilt from
+    /// the log. That state is then incomplete, and the leader must not derive a marker from it,
+    /// because followers trust the offsets in a marker. Returns `None` if the partition has no
+    /// other replicas, which could be misled.
     fn unreplayed(&self, log: &Log) -> Option<Range<Offset>> {
         log.unreplayed()
             .filter(|_| self.removal_offsets.has_replicas())

@@ -25,7 +25,9 @@ const NO_TICKET: Ticket = Ticket(u64::MAX);
 pub(super) struct OwnerChecks {
     /// The monotonic time and the log end at the start of the current round.
     round: Option<(u64, Offset)>,
-    /// The duration of the previous round of owner checks.
+    /// The interval that preceded the last round of owner checks, which ask the coordinators
+    /// whether they own the open transactions. For an inherited transaction, the next interval is
+    /// twice as long.
     interval_ms: u64,
     checks: BTreeMap<i64, Check>,
 }

@@ -61,10 +61,11 @@ impl Leader {
         if context.lease_expired || local.log.unreplayed().is_some() {
             return Some(Err(Rejection::NotLeader));
         }
-        // A batch of this producer still waits for the coordinator to verify its transaction. The
-        // leader rejects such a batch if the log already has the transaction's marker. A skipped
-        // marker leaves no trace in the log, so the batch could be appended after its transaction
-        // has ended, once the partition is writable again. Make the coordinator retry instead.
+        // Do not skip the marker while a batch of this producer waits for the coordinator to verify
+        // its transaction. Normally the marker in the log makes the leader reject such a late
+        // batch. A skipped marker leaves no trace, so the batch could be appended after its
+        // transaction has ended, once the partition is writable again. Make the coordinator retry
+        // instead.
         if self.verifications.contains(marker.producer_id) {
             return Some(Err(Rejection::Transaction(TransactionError::Unavailable)));
         }

@@ -10,8 +10,9 @@ use crate::transaction::{
     CommitRun, Decision, Position, Producer, Receipt, Serial, TransactionOutcome,
 };
 
-/// A position before every batch, for a receipt that refers to no stored marker. A receipt gives
-/// the outcome only of batches before its marker, so such a receipt applies to no batch.
+/// The marker position in a receipt for which no marker is stored. A receipt gives the outcome of
+/// the batches before its marker. This position precedes every batch, so such a receipt gives no
+/// outcome at all.
 const NO_MARKER: Position = Position {
     epoch: LeaderEpoch(0),
     offset: Offset::ZERO,
@@ -61,9 +62,10 @@ pub(super) fn lost_marker(
             recorded.or(is_fenced.then_some((Serial(0), TransactionOutcome::Abort)))?;
         (open.producer_epoch, serial, outcome)
     } else {
-        // The transaction has no batches here. Write a marker anyway, because it stores the
-        // transaction's serial (a number that grows with each transaction). A delayed copy of the
-        // lost marker is then recognised as a repeat, and cannot end the next transaction.
+        // The transaction has no batches here. Write a marker anyway, so that the log stores the
+        // transaction's serial (a number that grows with each transaction). If a delayed copy of
+        // the lost marker arrives, it is then recognised as a repeat, and cannot end the next
+        // transaction.
         let lost = receipt.filter(|receipt| lacks_serial(log, producer.id, receipt))?;
         (0, lost.serial, TransactionOutcome::Abort)
     };
@@ -136,9 +138,9 @@ fn run_after_commit(
     let state = log.transactions();
     let open = state.open(producer_id);
     let last_batch = open.and_then(|open| position(log, open.last_offset));
-    // A `CommitRun` covers one leader epoch, and usually ends at the marker. If the transaction's
-    // last batch is from an earlier leader, end the run at that batch instead. That leader may have
-    // appended more batches, which this log lacks.
+    // A `CommitRun` usually ends at the marker, but it can cover only one leader epoch. If the
+    // transaction's last batch is from an earlier leader, end the run at that batch. The run must
+    // not reach further, because that leader may have appended more batches, which this log lacks.
     let last = last_batch
         .filter(|batch| batch.epoch != marker.epoch)
         .unwrap_or(marker);

@@ -50,12 +50,12 @@ impl Leader {
             && local.log.log_start() >= self.reservations.deleted_end()
     }
 
-    /// After a loss, the leader covers the skipped offsets (the gap) with filler batches, and
-    /// serves reads only once the fillers are committed. A restored partition has one replica, so
-    /// it would serve no reads if the fillers needed the minimum ISR size.
+    /// Returns the end of the gap (the offsets skipped after a loss) if its filler batches may be
+    /// committed while the ISR is below its minimum size. That is allowed if all records before the
+    /// gap are committed, and no other replica can be elected without a loss.
     ///
-    /// Returns the gap's end if the fillers may be committed with a smaller ISR. They may if all
-    /// records before the gap are committed, and no other replica can be elected without a loss.
+    /// The leader serves reads only once the fillers are committed. Without this exception, a
+    /// restored partition could not be read, because it has only one replica.
     pub(super) fn committable_gap_end(&self, local: &LocalLog) -> Option<Offset> {
         let gap = self.reservations.bounds()?.gaps.last()?;
         let is_only_complete = self.successors.as_ref().is_some_and(Vec::is_empty);
@@ -102,17 +102,20 @@ impl Leader {
         Ok(())
     }
 
-    /// Handles a log that cannot be truncated, because it starts in the middle of a batch that would
-    /// have to go. Its replica has deleted records that a loss has since replaced with a gap, so all its
-    /// remaining records lie in that gap too.
+    /// Handles a log that cannot be truncated, because its log start lies inside a batch that the
+    /// truncation must remove. This happens if the replica has deleted records at offsets that a
+    /// loss has since turned into a gap. All its remaining records then lie in that gap too, so the
+    /// log is reset if possible.
     fn drop_untruncatable(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        // A reset must move the log forward. The skipped offset lies in the gap.
+        // A reset must move the log forward, so skip one offset. That is allowed only if the offset
+        // lies in the gap.
         let start = local.log.end().plus(1);
         let has_tiered_records = local.log.log_start() < local.log.local_start();
         if start <= self.reservations.gap_end() && !has_tiered_records {
             return local.reset(start, start, &[]);
         }
-        // A reset would hide the tier's records, or skip an offset that a mirror needs.
+        // Do not reset the log. That would hide the tier's records, or skip an offset outside the
+        // gap, which a mirror may need.
         self.keeps_conflict = true;
         Ok(())
     }

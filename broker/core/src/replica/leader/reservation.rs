@@ -120,10 +120,10 @@ impl Leader {
         bounds.is_some_and(|bounds| bounds.epochs.last() == Some(self.epoch))
     }
 
-    /// Whether the records in this log may be committed. The log must first agree with the leader
-    /// epochs in the metadata, because an election that loses records ranks logs by those epochs.
-    /// With outdated epochs, it would prefer a log that has different records at the committed
-    /// offsets.
+    /// Whether the records in this log may be committed. The leader epochs in the metadata must
+    /// first match this log, because an unclean election ranks the replicas' logs by those epochs.
+    /// If they were outdated, the election could prefer a log that has different records at the
+    /// committed offsets.
     pub(super) fn may_commit(&self, local: &LocalLog) -> bool {
         !self.is_recovering(local)
             && (self.is_epoch_recorded() || self.agreed_end(local) == local.log.end())

@@ -182,8 +182,9 @@ impl Leader {
             Err(error) => Err(*error),
         };
         let mut appends = pending.remove().appends.into_iter().peekable();
-        // Appends that wait for the leader epoch to be stored arrived after the verified batches.
-        // Take them out of their queue and add them back afterwards, to keep the order of arrival.
+        // `held_appends` has the appends that wait for the leader epoch to be stored. They arrived
+        // after the batches that were just verified. To keep the order of arrival, take them out
+        // now and submit them again after those batches.
         let later = self.held_appends.as_mut().map(std::mem::take);
         while let Some(append) = appends.next_if(|it| claim(it) == Some((transaction, *producer))) {
             self.submit(local, context, append, Some(verification), outputs);

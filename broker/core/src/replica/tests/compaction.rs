@@ -538,8 +538,9 @@ fn a_leader_does_not_resign_for_a_compacted_log_from_before_a_loss() {
     assert_eq!(elected.proposed, None);
     assert_eq!(successor.replica.log_match(), LogMatch::MustCopyAgain);
 
-    // The compacted log of `successor` can lead only after another loss. `elected`, whose log has
-    // the open transaction, must then discard its log and copy the leader's.
+    // `successor` has the compacted log, and can become the leader only through another loss, here
+    // in epoch 3. The log of `elected` still has the open transaction, so it must be discarded and
+    // copied from `successor`.
     successor.lead(3, &[]);
     let (fetch, _) = elected.run(Input::Follow {
         epoch: LeaderEpoch(3),

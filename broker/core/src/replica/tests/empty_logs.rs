@@ -76,8 +76,8 @@ fn a_new_leader_resigns_once_for_an_epoch_without_records() {
     assert_eq!(handovers_until_moved(0), Some(2));
 }
 
-/// A replica that discarded its log at each handover would forget that it has resigned, and would
-/// resign again.
+/// After a loss, the new replica must not discard its log at each handover. It would forget that it
+/// has already resigned once, and so would resign every time.
 #[test]
 fn after_a_loss_the_leadership_of_an_empty_log_settles_too() {
     assert_eq!(handovers_until_moved(1), Some(2));

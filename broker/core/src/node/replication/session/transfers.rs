@@ -41,10 +41,10 @@ impl<P: LeaderPartition> FetchSession<P> {
         notices
     }
 
-    /// Chooses whether a response's records go directly or through the bucket. Returns `None`, for
-    /// no response yet, while the records are on their way through the bucket. If the follower's
-    /// consumers are waiting for the high watermark during that time, returns a response without
-    /// records instead.
+    /// Chooses whether a response's records go directly or through the bucket. While the records
+    /// are on their way through the bucket, the response is postponed, and the result is `None`.
+    /// But if consumers on the follower are waiting for a new high watermark, a response without
+    /// records is returned.
     pub(super) fn route(
         &mut self,
         planned: PlannedResponse,
