@@ -29,9 +29,10 @@ macro_rules! command_kinds {
                 }
             }
 
-            /// Whether the simulated administrator leaves this command to others: the brokers, the
-            /// workloads, or the code that repairs a cluster (`remedies.rs`). The coverage check
-            /// over many seeds requires that those others have proposed each such command.
+            /// Whether the simulated administrator never proposes this command itself. Such
+            /// commands come from the brokers, the workloads, or the code that repairs a cluster
+            /// (`remedies.rs`). The coverage check over many seeds still requires that each of them
+            /// has been proposed.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }

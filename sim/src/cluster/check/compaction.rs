@@ -113,10 +113,10 @@ impl Simulation {
             "compaction: replicas copied again after a loss"
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
-            // A replica that started from an empty log may have to discard its log and copy it
-            // again while it is still catching up. That happens if the tombstone removal offset
-            // (below which tombstones may be removed) is higher at a new leader than it was when
-            // the replica began to copy.
+            // A replica that started with an empty log may have to discard its partial copy and
+            // start again. That happens if, while it catches up, a new leader has a higher
+            // tombstone removal offset (below which tombstones may be removed) than the leader from
+            // which it began to copy.
             let is_copying = history
                 .compaction
                 .tombstone_removal_offsets_when_empty

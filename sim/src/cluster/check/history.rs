@@ -221,10 +221,10 @@ impl History {
         let offsets = end..std::mem::replace(&mut self.end, end);
         self.highest_log_start = log_start;
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
-        // If a coordinator's new leader has deleted all records below `end`, its log cannot be
-        // compared with the history. The log may then hold a copy of the coordinator's state that
-        // was written before an earlier loss. Treat this case as a new loss, which starts at the
-        // same offset as the earliest recorded loss.
+        // A coordinator's new leader may have deleted all records below `end`, so that its log
+        // cannot be compared with the history. That log may hold a copy of the coordinator's state
+        // from before an earlier loss. So assume the worst: a new loss that starts where the
+        // earliest recorded loss started.
         let earlier = self.losses.iter().map(|loss| loss.state_start).min();
         let fork = earlier.filter(|_| self.is_internal && end <= log_start);
         if !offsets.is_empty() || fork.is_some() {

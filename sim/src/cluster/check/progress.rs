@@ -42,7 +42,8 @@ pub(super) struct RecoveryProgress {
     stage: Option<usize>,
     advanced_ms: u64,
     /// Number of objects in the bucket that were written before `advanced_ms`. Deleting such an
-    /// object counts as progress too. `collected_ms` is the last time that this number changed.
+    /// object counts as progress too, so `collected_ms` holds the last time at which this number
+    /// changed.
     old_object_count: usize,
     collected_ms: u64,
 }

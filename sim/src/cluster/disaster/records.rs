@@ -84,8 +84,9 @@ impl Simulation {
             end >= end_min,
             "{key:?} returns up to {end}, although {holder} had it up to {end_min}"
         );
-        // The tier may have replaced a marker, an aborted batch or a compacted one with a filler. A
-        // restore keeps such fillers at its end whatever their time, because they have no records.
+        // A restore to a point in time may keep later batches if they are fillers, because fillers
+        // have no records. In the tier, a marker, an aborted batch or a compacted batch may have
+        // become a filler.
         let may_be_filler = |offset: Offset, batch: &Batch| {
             let mut records = records_of(batch).into_iter();
             history.is_hidden(offset)

@@ -41,8 +41,8 @@ pub(super) struct Exchange<'a> {
 #[derive(Debug, Default)]
 pub(super) struct GroupCheck {
     sequence: Sequence,
-    /// Maps a millisecond to the value that `sequence` had just before the last request of that
-    /// millisecond arrived. `sequence_at` uses it to convert a time to a sequence number.
+    /// For each millisecond in which a request arrived, the value of `sequence` just before the
+    /// last such request. `sequence_at` uses this to convert a time to a sequence number.
     arrivals: BTreeMap<u64, Sequence>,
     offsets: OffsetCheck,
     ownership: OwnershipCheck,

@@ -28,8 +28,8 @@ pub(super) struct TopicFacts {
     /// been writable.
     is_linked_again: bool,
     pub(super) was_adopted: bool,
-    /// A checkpoint is the mirror's periodic copy of the source's group offsets. Each checkpoint
-    /// from this metadata revision on must take this topic into account.
+    /// The metadata revision from which each checkpoint must include this topic. A checkpoint is
+    /// the mirror's periodic copy of the source's group offsets.
     pub(super) checkpointed_since: Option<Revision>,
     promoted_ends: Vec<Offset>,
     pub(super) has_missed_tombstone: bool,
@@ -258,9 +258,9 @@ fn is_copy(log: &SourceLog, offsets: Range<Offset>, records: &[StoredRecord]) ->
 }
 
 /// Whether the copy (`history`) may continue from the source's `log` at `end`. The source must have
-/// the copy's last record before `end`, and no other record from there to `end`. Offsets that
-/// either side may have deleted are not compared. With compaction, a record on only one side proves
-/// nothing.
+/// the copy's last record, and no other record between that one and `end`. Offsets that either side
+/// may have deleted are not compared. In a compacted topic, a record may also exist on only one
+/// side.
 fn continues(log: &SourceLog, history: &History, end: Offset, is_compacted: bool) -> bool {
     let earlier = history
         .batches

@@ -135,10 +135,10 @@ impl Simulation {
         self.submit_by(host, now_ms)
     }
 
-    /// Submits the batches of a stalled task at `deadline_ms`, or as soon as their topic is
-    /// promoted. Only a batch that arrives right after the promotion tests the race between an
-    /// append and a promotion. Once clients have appended records, the batch would be rejected for
-    /// its offset anyway.
+    /// Submits the batches of a stalled task at `deadline_ms`, or earlier if their topic is
+    /// promoted. To test the race between an append and a promotion, the batches must arrive right
+    /// after the promotion. Later, clients have appended records, and the batches would be rejected
+    /// for their offsets anyway.
     fn submit_by(&mut self, host: SimHost, deadline_ms: u64) -> Option<()> {
         let id = self
             .is_running(host.process)

@@ -36,8 +36,8 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// Picks one of `profiles` at random for a seed. Scenarios are selected by remainders of the
-    /// seed, such as `seed % 8`. If the profile were `seed % profiles.len()`, some combinations of
+    /// Picks one of `profiles` at random for a seed. `seed % profiles.len()` would not do:
+    /// scenarios are also selected by remainders, such as `seed % 8`, so some combinations of
     /// profile and scenario would never occur.
     pub fn for_seed(profiles: &[Profile], seed: u64) -> Profile {
         *Rng::new(seed.rotate_left(32)).choose(profiles)

@@ -12,9 +12,9 @@ use crate::rng::Rng;
 /// Such faults alone must never make an ISR shrink.
 const HEALTHY_SEED_INTERVAL: u64 = 5;
 /// Minimum memory budget for forwarded batches in this profile. A forwarded batch holds its memory
-/// until it is committed, which here waits for a flush to the bucket. With the smallest budget of
-/// the other profiles, only one batch per flush would fit, which is less than one producer sends. A
-/// real broker's budget is over 100 times this size.
+/// until it is committed, which here waits for a flush to the bucket. The other profiles' smallest
+/// budget would allow only one batch per flush, and even a single producer sends more. A real
+/// broker's budget is over 100 times this size.
 const FORWARD_MEMORY_BYTES_MIN: usize = 16 * REQUEST_OVERHEAD_BYTES;
 
 #[derive(Clone, Debug)]

@@ -264,11 +264,10 @@ impl Simulation {
     }
 
     /// Whether a batch has become part of its producer's previous transaction. That happens on a
-    /// deposed leader that has missed the previous transaction's marker. It still sees that
-    /// transaction as open, and adds the next batch of the same producer epoch to it. The
-    /// coordinator normally keeps a receipt (a note of the marker's position) that separates the
-    /// two transactions. If both the marker and its receipt are lost, the transactions cannot be
-    /// told apart.
+    /// deposed leader that has missed the previous transaction's marker. The leader still sees that
+    /// transaction as open, and adds the producer's next batch to it if the producer epoch is the
+    /// same. Normally the coordinator's receipt (a note of the marker's position) separates the two
+    /// transactions later. If both the marker and its receipt are lost, they cannot be told apart.
     fn has_joined_predecessor(
         &mut self,
         key: PartitionKey,
@@ -296,10 +295,9 @@ impl Simulation {
             self.check
                 .counts
                 .count("transactions: batches that have lost their marker");
-            // A batch below the log start may get any outcome, because no reader sees it. The
-            // leader also cannot detect a wrong outcome: it would have to compare the batch with
-            // the coordinator's receipt (a note of the lost marker's position), but it no longer
-            // has the batch.
+            // A batch below the log start may get any outcome, because no reader sees it. Nor could
+            // the leader correct the outcome: it would have to compare the deleted batch with the
+            // coordinator's receipt (a note of the lost marker's position).
             let is_deleted = self.check.history(key).is_deleted(batch);
             if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;

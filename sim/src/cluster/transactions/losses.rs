@@ -24,9 +24,9 @@ pub(super) struct KnownLosses {
     /// to the loss epoch (the leader epoch of its last loss of records) that it had when it first
     /// acknowledged a write of that transaction.
     acknowledged: BTreeMap<usize, BTreeMap<Participant, LeaderEpoch>>,
-    /// Whether each transaction must abort. A producer may send its commit request several times.
-    /// The value is true if every such request reached a broker whose metadata already showed that
-    /// a participant had lost records since its first acknowledgement.
+    /// Whether each transaction must abort. It must if a participant has lost records since it
+    /// first acknowledged a write, and the broker that received the commit request knew of that
+    /// loss. If the producer has sent the request several times, this must hold for every attempt.
     must_abort: BTreeMap<usize, bool>,
     /// Below feature level 14, a coordinator does not note a participant's loss epoch, so it cannot
     /// detect a later loss of records. This set has the id and epoch of each producer that added a

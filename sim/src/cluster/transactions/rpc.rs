@@ -71,8 +71,9 @@ pub(in crate::cluster) enum Requester {
     /// The result is discarded.
     Detached,
     Producer(Attempt),
-    /// A broker that asks whether a transaction includes this offset commit. If it does, the broker
-    /// stores the offset, even if the producer has moved on meanwhile.
+    /// A broker that has received this offset commit, and asks the coordinator whether the
+    /// transaction includes it. If so, the broker stores the offset, even if the producer has moved
+    /// on meanwhile.
     OffsetCommit(Attempt, CommittedOffset),
     /// Offsets that reached the group's coordinator only after their transaction's marker. The
     /// `CoordinatorRecords` locate that marker in the coordinator's log.

@@ -26,16 +26,16 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) tier_tombstone_removal_offset: Offset,
     /// Below this offset, records may have been removed in favour of others that were then lost.
     pub(in crate::cluster) loss_end: Offset,
-    /// Below `loss_end`, compaction may have removed a value in favour of a newer record that was
-    /// then lost. This set has the offsets of the values for which no lost record had the same key.
-    /// Compaction must have kept these values.
+    /// The offsets below `loss_end` whose values compaction must have kept. Below `loss_end`, a
+    /// value may normally be missing, because a newer record for its key replaced it and was then
+    /// lost. For these offsets, no lost record had the same key.
     unaffected: BTreeSet<Offset>,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
     /// Deleted values may still exist below this offset. One of `former_replicas` may keep a value
     /// after the other replicas have removed both the value and its tombstone. If that broker
-    /// becomes the leader, the other replicas may copy the value. So this field is then set to the
-    /// offset below which tombstones may have been removed.
+    /// becomes the leader, the others may copy the value back. At such an election, this field is
+    /// set to the offset below which tombstones may have been removed.
     pub(in crate::cluster) unerased_end: Offset,
     /// The latest epoch whose leader was observed.
     pub(in crate::cluster) leader_epoch: LeaderEpoch,

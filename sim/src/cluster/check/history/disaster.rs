@@ -52,10 +52,10 @@ impl History {
         self.deletable_end = old.deletable_end.min(self.end);
         let compaction = &mut self.compaction;
         let old = old.compaction;
-        // Below `loss_end`, the checks excuse a missing record, because the newer record that
-        // replaced it may have been lost. A disaster needs no such excuse: compaction removes a
-        // record from the tier only if the newer record for that key is in the tier too, so the
-        // newer one has survived.
+        // Below `loss_end`, the checks accept a missing record, because the newer record that
+        // replaced it may have been lost. That cannot happen in a disaster: compaction removes a
+        // record from the tier only if the newer record for its key is in the tier too, and so
+        // survives.
         compaction.loss_end = Offset::ZERO;
         compaction.first_dirty_offset = old.first_dirty_offset.min(end);
         compaction.tier_tombstone_removal_offset = old.tier_tombstone_removal_offset.min(end);

@@ -1,4 +1,5 @@
-//! Checks that a loss leaves a gap, so that a committed offset names one record forever.
+//! Checks that no committed offset is ever reused for another record. After a loss of records, the
+//! partition must skip the lost offsets. The skipped range is called a gap.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,14 +13,16 @@ use crate::cluster::machine::MachineId;
 
 #[derive(Default)]
 pub(in crate::cluster) struct GapHistory {
-    /// The gaps that the metadata has recorded, also those that it has since merged or dropped.
+    /// All gaps that the metadata has ever recorded, including those that it has since merged or
+    /// dropped.
     recorded: Vec<Range<Offset>>,
-    /// Every offset below this one has been committed, and may hold no new record.
+    /// Every offset below this one has been committed at some time, so no new record may use it.
     used_end: Offset,
-    /// Whether the next loss may leave no gap, because the topic is of a kind that leaves none, or has
-    /// been one since its leader started.
+    /// Whether new records may reuse the offsets that the next loss frees. Some topics, such as
+    /// mirrored ones, reuse lost offsets instead of skipping them. This is set if the topic has
+    /// been of such a kind at any time since the current leader started.
     pub(in crate::cluster) may_reuse_offsets: bool,
-    /// Whether a loss has left no gap.
+    /// Whether new records have been allowed to reuse the offsets of lost records.
     pub(in crate::cluster) has_reused_offsets: bool,
     /// For each machine, the partition's loss epoch at the last time that its replica was in sync.
     pub(in crate::cluster) applied_losses: BTreeMap<MachineId, LeaderEpoch>,
@@ -34,7 +37,8 @@ impl GapHistory {
         }
     }
 
-    /// Takes over the history from before a disaster, which has lost the offsets `lost`.
+    /// Takes over `old`, the history from before a disaster. `lost` has the offsets that the
+    /// disaster has lost.
     pub(super) fn inherit(&mut self, old: GapHistory, lost: Range<Offset>) {
         let may_reuse = self.may_reuse_offsets || old.may_reuse_offsets;
         let is_reused = !lost.is_empty() && Exemption::OffsetsReused.applies_if(may_reuse);
@@ -42,7 +46,8 @@ impl GapHistory {
         self.used_end = if is_reused { lost.start } else { old.used_end };
     }
 
-    /// Whether one gap reaches from `from` to `to`, so that no record lies between them.
+    /// Whether a single gap covers all offsets from `from` to `to`, so that no record lies between
+    /// them.
     pub(in crate::cluster) fn joins(&self, from: Offset, to: Offset) -> bool {
         self.covers(&(from..to))
     }
@@ -69,8 +74,10 @@ impl GapHistory {
     ) {
         let header = batch.header();
         let offset = header.base_offset;
-        // A quorum recovery keeps the survivor's whole log, because its metadata may be too old to show
-        // which records another leader has replaced.
+        // A batch from before the last disaster may reuse an offset. A quorum recovery keeps the
+        // surviving broker's whole log, including uncommitted records at offsets where another
+        // leader has committed different ones. The survivor's metadata may be too old to identify
+        // those records.
         let is_from_survivor = header.leader_epoch < first_epoch;
         if !header.is_filler() {
             assert!(
@@ -89,8 +96,9 @@ impl GapHistory {
 }
 
 impl History {
-    /// Checks that a recorded gap covers the offsets that a new leader has lost. Returns whether new
-    /// records may take them instead.
+    /// Checks that a recorded gap covers `lost`, the committed offsets that a new leader lacks. The
+    /// check also passes if the topic may reuse lost offsets. Returns whether new records will
+    /// reuse them.
     pub(in crate::cluster) fn check_gap(&mut self, lost: Range<Offset>) -> bool {
         let gaps = &mut self.gaps;
         if lost.is_empty() || gaps.covers(&lost) {

@@ -1,8 +1,9 @@
 //! Checks the sequences of idempotent producers.
 //!
-//! Each batch continues its producer's sequence, and is stored once. There is one exemption: a leader
-//! that cannot have the producer's last batch cannot check the next one. That batch may have been lost,
-//! or destroyed by damage, or the leader may have reset its log to the tier's end.
+//! Each batch continues its producer's sequence, and is stored once. There is one exemption: a
+//! leader that lacks the producer's previous batch cannot check the sequence of the next batch. A
+//! leader may lack that batch after a loss of records, after disk damage, or after resetting its
+//! log to the tier's end.
 
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, ProducerIdentity};
 
@@ -20,8 +21,8 @@ impl History {
         }
         let (id, sequence) = (producer.id, producer.base_sequence);
         let is_resent_first = self.resume_points.contains(&(id, sequence));
-        // As in Kafka, a producer that a partition does not know may start at any sequence, if it has
-        // no earlier batch to resend.
+        // As in Kafka, a producer that is new to the partition may start at any sequence. The
+        // checks allow that only if the producer has no earlier batch to resend.
         let first = if is_resent_first { sequence } else { 0 };
         let known = self.sequences.get(&(id, producer.epoch)).copied();
         let expected = known.unwrap_or(first);
@@ -35,13 +36,15 @@ impl History {
         );
         let next = sequence + header.record_count as i32;
         self.sequences.insert((id, producer.epoch), next);
-        // A leader also commits the uncommitted batches that it has kept from before the loss.
+        // Count only batches that were appended after the last loss or disaster. A leader also
+        // commits older batches, which were still uncommitted in its log at that time.
         if header.leader_epoch >= self.loss_epoch.max(self.first_epoch) {
             self.producers_since_loss.insert(id);
         }
     }
 
-    /// Whether the batch that follows the producer's last one in the history may be gone.
+    /// Whether a batch of this producer may have been lost or destroyed, so that a jump in its
+    /// sequence numbers is acceptable.
     fn may_have_lost_batch_of(&self, producer: ProducerIdentity) -> bool {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
         (has_loss && !self.producers_since_loss.contains(&producer.id))
@@ -50,8 +53,8 @@ impl History {
 
     /// Whether `batch` is a producer's retry of a batch that disk damage has destroyed on the only
     /// in-sync replica. That replica forgot the original when it restarted, so it cannot detect the
-    /// duplicate. The checks accept the duplicate only if the original is below the log start: the
-    /// replica would have had to repair damage above the log start.
+    /// duplicate. The checks accept the duplicate only if the original is below the log start,
+    /// because damage above the log start must be repaired.
     fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
         self.destroyed_batches().map(Batch::header).any(|first| {
             first.base_offset < self.highest_log_start && first.producer == batch.header().producer

@@ -87,9 +87,9 @@ impl History {
             for offset in offsets {
                 let ended = &self.batches[&offset];
                 let id = BatchId::of(ended);
-                // An earlier marker may have aborted this batch, and then been lost. Compaction may
-                // already have removed the batch, so it stays aborted, unless it is part of the
-                // transaction that the current marker ends.
+                // A marker that was later lost may have aborted this batch. The batch then stays
+                // aborted, because compaction may already have removed it. The exception is a batch
+                // that belongs to the transaction that the current marker ends.
                 if marker.first_offset.is_none_or(|first| offset < first)
                     && state.marked.contains(&(id, TransactionOutcome::Abort))
                 {

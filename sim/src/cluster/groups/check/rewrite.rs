@@ -78,8 +78,8 @@ fn committed_state(
 }
 
 /// Checks that a coordinator that has just replayed its log responds to `HasReceivedOffsets` with
-/// false. A broker uses that request to notice that a producer is still waiting for its old
-/// coordinator. So offsets that come from the log must not count as received from the producer.
+/// false. Only offsets that the producer has sent to this coordinator may count, not those from the
+/// log. A broker relies on that to notice a producer that is still waiting for its old coordinator.
 fn check_no_offsets_received(replayed: &mut Coordinator, producer_id: i64, context: &StepContext) {
     let ticket = Ticket(2);
     let request = Request::HasReceivedOffsets(producer_id);

@@ -27,8 +27,8 @@ pub(in super::super) struct Arrival {
     pub(in super::super) time_ms: u64,
 }
 
-/// The circumstances of a response. Its request took effect at some time between `arrival` and
-/// `time_ms`.
+/// When and by which coordinator a response was sent, and the state of that coordinator's log. The
+/// request took effect at some time between `arrival` and `time_ms`.
 #[derive(Clone, Copy, Debug)]
 pub(in super::super) struct Stamp {
     pub(in super::super) arrival: Arrival,
@@ -67,8 +67,8 @@ impl Context {
                 .all(|start| stamp.log_end <= *start)
     }
 
-    /// Whether the response `later` must reflect a change that the response `confirmed` has
-    /// reported as committed.
+    /// The response `confirmed` has reported a change as committed. Returns whether the response
+    /// `later` must reflect that change.
     pub(super) fn binds(&self, confirmed: &Stamp, later: &Stamp) -> bool {
         let first = confirmed.coordinator;
         let second = later.coordinator;

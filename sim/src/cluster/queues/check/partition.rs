@@ -66,9 +66,9 @@ impl PartitionCheck {
         }
     }
 
-    /// An `Align` request tells the coordinator that an election has lost records. This returns the
-    /// requests that report the record of `delivery` as lost, and that come from a later leader
-    /// epoch than the delivery.
+    /// Returns the `Align` requests that report the record of `delivery` as lost. Such a request
+    /// tells the coordinator that an election has lost records. Only requests from a later leader
+    /// epoch than the delivery's count.
     fn truncations_after(
         &self,
         offset: Offset,
@@ -234,9 +234,9 @@ impl PartitionCheck {
         })
     }
 
-    /// Checks each delivery of a record against each of its confirmed acknowledgements. A pair is
-    /// skipped unless the request `arrival` made the delivery or the acknowledgement, because
-    /// earlier calls have checked all other pairs.
+    /// Checks the deliveries of a record against its confirmed acknowledgements, pair by pair. Only
+    /// the pairs that involve the request `arrival` are checked, because earlier calls have checked
+    /// the others.
     fn check_acknowledgements(
         &self,
         context: &Context,

@@ -22,10 +22,9 @@ pub(super) struct StartCheck {
     confirmed: Option<Stamp>,
     /// The log starts that workers have seen, each with its leader's epoch.
     pub(super) log_starts: BTreeSet<(LeaderEpoch, Offset)>,
-    /// Shows whether the coordinator knows about the partition's latest loss of records. Each read
-    /// position that a coordinator returns includes a leader epoch of the partition. This field
-    /// holds the epoch of the newest position, and identifies the coordinator's first response with
-    /// that epoch.
+    /// The partition's leader epoch in the newest read position that a coordinator has returned,
+    /// and the stamp of that coordinator's first response with this epoch. It shows whether the
+    /// coordinator knows about the partition's latest loss of records.
     aligned: Option<(LeaderEpoch, Stamp)>,
     pub(super) current: Option<Offset>,
     /// The records below this offset have been checked. `loss_count` is the number of times that
