@@ -55,9 +55,9 @@ impl Lag {
     }
 
     pub(super) fn trend(&self) -> Markup {
-        // If the oldest unread record is younger than the sampling interval, the group keeps up.
-        // Its lag then differs between samples only because of when it commits, so do not show that
-        // difference as a trend.
+        // If the oldest unread record is younger than the sampling interval, the group is keeping
+        // up. Its lag then varies only with the timing of its commits, so do not show that
+        // variation as a trend.
         let is_short = self.age_ms.is_complete()
             && u128::from(self.age_ms.known) < GROUP_SAMPLE_INTERVAL.as_millis();
         match (self.records.value(), self.growth) {

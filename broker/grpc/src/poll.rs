@@ -108,9 +108,9 @@ fn parse(
     })
 }
 
-/// Converts a client's processing timeout to the group's session timeout, which must be longer. The
-/// processing timeout starts with the response. The session timeout starts earlier, at the call's
-/// last heartbeat, because the call may still wait for records after that heartbeat.
+/// Converts a client's processing timeout to the group's session timeout. The session timeout must
+/// be longer, because it starts earlier. It runs from the call's last heartbeat, after which the
+/// call may still wait for records. The processing timeout starts only with the response.
 fn session_timeout_ms(processing_timeout_ms: i32) -> Result<u32, BrokerError> {
     let (min, max) = SESSION_TIMEOUT_MS.into_inner();
     let processing_ms = match u32::try_from(processing_timeout_ms) {

@@ -65,9 +65,9 @@ pub fn serve(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let limits = &settings.limits;
-        // The data in the HTTP/2 window is outside the memory budget. The window can still be
-        // large, because `request_memory` reads request bodies at once. Only a client that exceeds
-        // its produce credit can fill the window.
+        // Unread data in the HTTP/2 window does not count against the memory budget. A large window
+        // is safe anyway, because `request_memory` reads request bodies at once. Only a client that
+        // exceeds its produce credit can fill the window.
         let window = u32::try_from(settings.memory.produce_bytes / 4)
             .unwrap_or(u32::MAX)
             .clamp(

@@ -73,8 +73,8 @@ calls! {
     // Stop at version 9, because version 10 names topics by id instead of by name.
     OffsetFetch: OffsetFetchRequest, OffsetFetchResponse.throttle_time_ms,
         |it| if it.groups.is_empty() { 3..=7 } else { BATCHED_OFFSETS..=9 };
-    // Stop at version 5. Up to there, a group that does not use the classic protocol is reported as
-    // `Dead`, and not as an error.
+    // Stop at version 5. Up to that version, the broker reports a group that does not use the
+    // classic protocol as `Dead`. Later versions return an error for it.
     DescribeGroups: DescribeGroupsRequest, DescribeGroupsResponse.throttle_time_ms, |_| 1..=5;
     ConsumerGroupDescribe: ConsumerGroupDescribeRequest,
         ConsumerGroupDescribeResponse.throttle_time_ms, |_| 0..=1;

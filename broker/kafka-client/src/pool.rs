@@ -28,10 +28,9 @@ use crate::limits::{
 pub(crate) enum Target {
     Any,
     Broker(NodeId),
-    /// The connections to a broker that carry only fetches. Whenever a mirror's fetch uses a
-    /// different connection than its previous fetch, the mirror must compare its last copied record
-    /// with the source again. Other requests use separate connections, so that the fetches rarely
-    /// have to switch.
+    /// The connections to a broker that carry only fetches. They are kept apart from other
+    /// requests, so that a mirror's fetches can stay on one connection. After each change of
+    /// connection, the mirror must compare its last copied record with the source again.
     Fetch(NodeId),
 }
 

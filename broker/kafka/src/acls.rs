@@ -50,9 +50,9 @@ impl Acl {
             (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
             (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
             (kind, namespace) => {
-                // Kafka clients can name only the groups and producers of the default namespace. So
-                // no Kafka name can express an allow rule for the groups or producers of another
-                // namespace, and such a rule is listed as `namespace/name`.
+                // In Kafka's protocol, the name of a group or a producer always refers to the
+                // default namespace. So an allow rule for the groups or producers of another
+                // namespace has no Kafka name, and is listed as `namespace/name`.
                 let is_exact = kind == ResourceKind::Topic
                     || rule.is_deny
                     || ["", default_namespace].contains(&namespace);

@@ -107,10 +107,10 @@ impl Caller {
                 Ok(None) => break,
                 Ok(serial) if serial == previous => return true,
                 Ok(serial) => serial,
-                // The check failed, which happens while a coordinator fails over. The caller closes
-                // the connection to make librdkafka look up its coordinator, but a lookup now would
-                // only find the old one. So forget the previous result: two more checks in a row
-                // must find the offsets stalled.
+                // The check failed, which happens while a coordinator fails over. Closing the
+                // connection now would be too early, because librdkafka's lookup would only find
+                // the old coordinator. So forget the previous result: two more checks in a row must
+                // find the offsets stalled.
                 Err(_) => None,
             };
         }

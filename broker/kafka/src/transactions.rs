@@ -51,10 +51,10 @@ impl Caller {
     /// Whether `error` says that the transaction has timed out, and this client is allowed to
     /// continue instead of being fenced.
     ///
-    /// With default settings, librdkafka stops waiting for an unresponsive broker at the moment
-    /// when its transaction times out. Kafka checks timeouts only every 10 s, so librdkafka's next
-    /// request usually still succeeds there, and Headwater is as lenient. Other clients are fenced
-    /// as in Kafka, because Kafka Streams relies on that error.
+    /// Only librdkafka may continue. With default settings, it gives up on an unresponsive broker
+    /// just when its transaction times out. On Kafka its next request usually still succeeds,
+    /// because Kafka checks timeouts only every 10 s, so Headwater lets it succeed too. Other
+    /// clients are fenced as in Kafka, because Kafka Streams relies on that error.
     fn outlives_timeout(&self, error: &BrokerError) -> bool {
         self.software == Software::Librdkafka
             && error.transaction_error() == Some(TransactionError::Aborted)

@@ -32,9 +32,10 @@ pub(crate) fn stable_batches(
     let classified = batches.map(move |batch| {
         let offset = previous_end.max(from);
         let batch = batch.map_err(|source| MirrorError::Batch { offset, source })?;
-        // The CRC does not cover the base offset, so check that it is plausible. A batch may lie
-        // beyond the response's watermarks, because Kafka records them before it reads the log. But
-        // the offsets must not jump from below the last stable offset to beyond the high watermark.
+        // The CRC does not cover the base offset, so check that the offset is plausible. A batch
+        // may lie beyond the response's watermarks, because Kafka looks the watermarks up before it
+        // reads the log. But a single batch must not take the position from below the last stable
+        // offset to beyond the high watermark.
         let has_jumped =
             offset < fetched.last_stable_offset && fetched.high_watermark < batch.offsets.end;
         if batch.offsets.start < previous_end || has_jumped {

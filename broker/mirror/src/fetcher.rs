@@ -111,10 +111,10 @@ impl Fetcher<'_> {
                 assert!(was_busy, "a fetch has ended that never started");
                 self.state.lock().fetched_bytes += round.fetched_bytes;
                 if let Some(rate) = self.mirror.config.bytes_per_second_max {
-                    // A fetch uses up `bytes / rate` seconds of the rate limit. That time starts
-                    // when the previous fetch's time ended, but at most one second ago. Starting it
-                    // now would add each fetch's own duration to the delay, and keep the rate below
-                    // the limit.
+                    // Each fetch postpones the next one by `bytes / rate` seconds. Count that delay
+                    // from the end of the previous delay, but from at most one second ago. Counting
+                    // it from now would add each fetch's own duration to the delay, and keep the
+                    // rate below the limit.
                     let since_us = self
                         .throttled_until_us
                         .max(now_ms.saturating_sub(1_000) * 1_000);

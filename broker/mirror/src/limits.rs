@@ -35,9 +35,9 @@ pub const TRUNCATION_GRACE_MS: u64 = 60_000;
 /// for this long.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
 
-/// Before a checkpoint copies the groups' offsets, it waits for the records to be copied. After
-/// this long, the checkpoint fails if the copying of an awaited partition has stopped. This is also
-/// the longest time between two checks during that wait.
+/// A checkpoint waits for the records to be copied before it copies the groups' offsets. Once it
+/// has waited this long, it fails if one of the awaited partitions is not being copied. This is
+/// also the longest interval at which it checks the partitions.
 pub const CHECKPOINT_IDLE_MS_MAX: u64 = 5_000;
 /// Least time between two updates of the checkpoint time in the metadata. Each change of the
 /// metadata is sent to every broker and to the bucket.

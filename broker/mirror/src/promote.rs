@@ -224,9 +224,9 @@ impl Promotion {
     /// Copies the groups' final offsets.
     ///
     /// A periodic checkpoint that began before the topics were paused may still commit older
-    /// offsets. It cannot overwrite the final offsets. Each commit carries the metadata revision
-    /// that its sender saw, and a commit with a lower revision never overwrites one with a higher
-    /// revision. `image` already includes the pause, so its revision is the higher one.
+    /// offsets. Those cannot overwrite the final offsets: each commit carries the metadata revision
+    /// that its sender saw, and the higher revision wins. The final offsets have the higher one,
+    /// because `image` already includes the pause.
     async fn copy_last_offsets(
         &mut self,
         context: Context<'_>,

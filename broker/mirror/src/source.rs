@@ -39,8 +39,9 @@ pub trait Source: Send + Sync {
     /// any broker fails.
     async fn groups(&self) -> Result<Vec<String>, SourceError>;
 
-    /// Returns each group's committed offsets, in request order. Offsets of a transaction that has
-    /// not ended are ignored, or fail their group if `requires_stable` is set.
+    /// Returns each group's committed offsets, in request order. A group may also have offsets in
+    /// an open transaction. These are ignored, unless `requires_stable` is set: the group's result
+    /// is then an error.
     async fn group_offsets(
         &self,
         groups: &[String],

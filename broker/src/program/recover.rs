@@ -32,10 +32,9 @@ pub struct PartitionPlan {
     pub local_copy: LocalCopy,
     /// The offset after the last record in the tier.
     pub tier_end_offset: Option<u64>,
-    /// After a loss of records, a partition skips all offsets that the lost records may have had,
-    /// which leaves a gap. This is the lowest offset that the first new record can get. The record
-    /// gets a higher offset only if the local log extends beyond the offsets that are reserved in
-    /// the metadata. `None` if the partition skips no offsets.
+    /// The lowest offset that the first new record can get. It lies after all offsets that the lost
+    /// records may have had. The actual offset is higher only if the local log extends beyond the
+    /// offsets that are reserved in the metadata. `None` if the partition skips no offsets.
     pub next_offset_min: Option<u64>,
 }
 

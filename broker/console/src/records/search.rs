@@ -233,10 +233,10 @@ impl Scan<'_> {
     async fn backwards(&mut self, budget: &mut Budget) -> Result<(), BrokerError> {
         let (mut length, mut is_first) = (self.matches_max as u64, true);
         while self.is_due(budget) {
-            // The search reads backwards in ranges, and lengthens the range when it finds little
-            // data. A gap (offsets that were skipped after a loss) has no records, so the range
-            // would grow very long there, and then cover far too many records before the gap. So
-            // jump over the gap.
+            // Jump over a gap (offsets that were skipped after a loss). The search reads backwards
+            // in ranges, and lengthens the range when it finds little data. In a gap the range
+            // would grow very long, and would then cover far too many of the records before the
+            // gap.
             self.unread.end = self
                 .reader
                 .before_gap(self.unread.end)

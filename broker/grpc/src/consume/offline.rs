@@ -1,9 +1,9 @@
 //! Watches the partitions that had no reachable leader when they were assigned.
 //!
 //! The assignment has told the client that this stream does not carry their records, so a client
-//! may be reading them with `Subscribe`, at positions that the broker does not know. The stream
-//! therefore cannot start to read them later. It asks the client to reconnect instead, which
-//! reports those positions.
+//! may be reading them with `Subscribe`, at positions that the broker does not know. When such a
+//! partition becomes readable, the stream therefore cannot just start to read it. It asks the
+//! client to reconnect, and the client reports its positions on the new stream.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

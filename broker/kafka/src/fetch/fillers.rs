@@ -148,9 +148,10 @@ impl FillerRuns {
     /// If a partition's read found only fillers, adds an empty batch at their last offset, which
     /// moves the consumer's position past them.
     ///
-    /// An empty batch makes the Java client's `poll` return no records, and applications take that
-    /// for the end of the partition. So the batch is sent only if the fillers do reach the end, or
-    /// if the connection has more than [`RUNS_MAX`] runs of fillers and may forget this one.
+    /// An empty batch makes the Java client's `poll` return no records, which applications mistake
+    /// for the end of the partition. So the batch is normally sent only if the fillers really reach
+    /// the end. It is also sent if the connection has more than [`RUNS_MAX`] runs of fillers and
+    /// may forget this one.
     pub(super) fn add_empty_batches(
         &self,
         starts: &[Option<ReadStart>],
@@ -170,8 +171,8 @@ impl FillerRuns {
         }
     }
 
-    /// Forgets the runs of fillers in excess of [`RUNS_MAX`]. It prefers to keep a run if this
-    /// request reads its partition, and has not reached the end of the run yet.
+    /// Forgets runs of fillers until at most [`RUNS_MAX`] are left. The runs that are kept first
+    /// are those that this request reads and that stop short of their partition's end.
     pub(super) fn shrink(&mut self, starts: &[Option<ReadStart>]) {
         if self.0.len() > RUNS_MAX {
             let requested: BTreeSet<_> = starts.iter().flatten().map(|it| it.key).collect();

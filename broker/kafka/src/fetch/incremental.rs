@@ -39,10 +39,10 @@ impl FetchSession {
         version: i16,
         request: &FetchRequest,
     ) -> Option<FetchSession> {
-        // A partition can end with fillers: batches that cover offsets without records. An empty
-        // batch moves a consumer past the fillers, but clients with an older `Fetch` version cannot
-        // handle a response with only that batch. In a fetch session, such a client might stay
-        // before the fillers forever, so it gets no session.
+        // Give no session to a client with an old `Fetch` version. If a partition ends with fillers
+        // (batches that cover offsets without records), only an empty batch moves a consumer past
+        // them. Old clients cannot handle a response with just that batch, so in a session they
+        // might stay before the fillers forever.
         if version < EMPTY_BATCH_ALONE_SINCE
             || full::partition_count(request) < FETCH_SESSION_PARTITIONS_MIN
         {

@@ -117,9 +117,9 @@ fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Failure> {
 fn visible_assignment(caller: &Caller, partitions: &[PartitionKey]) -> Assignment {
     let image = caller.broker.image();
     let mut topics = by_topic_id(partitions);
-    // Remove the topics that the caller may not see, but keep a topic id that this broker does not
-    // know yet. The coordinator may be on a broker with newer metadata, and it sends each
-    // assignment only once, so the member would never get that topic.
+    // Remove the topics that the caller may not see. Keep a topic id that this broker does not know
+    // yet, because the coordinator may have newer metadata. The coordinator sends each assignment
+    // only once, so a topic that is dropped here would never reach the member.
     topics.retain(|id, _| {
         names::any_topic_by_id(&image, *id).is_err()
             || names::topic_by_id(caller, &image, *id).is_ok()

@@ -202,10 +202,10 @@ async fn record(
     links::edit(host, mirror, topics, |topic, link| {
         link.phase = link.phase.after_checkpoint();
         let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
+        // `complete_time_ms` is the time up to which the copy has all of the source's tombstones.
         // If the mirror fell behind for too long, the source may have removed a tombstone before it
-        // was copied, and catching up does not bring that tombstone back. Such a topic must be
-        // compared with its source in full. `needs_verification` recognises it by its old
-        // `complete_time_ms`, so do not advance that time for such a topic.
+        // was copied, and catching up does not bring it back. Keep the old time for such a topic,
+        // so that `needs_verification` still requires a full comparison with the source.
         if links::delete_retention_ms(topic).is_some_and(is_old)
             && !links::needs_verification((topic, link), now_ms)
         {

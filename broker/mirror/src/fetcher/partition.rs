@@ -49,8 +49,8 @@ pub(super) struct PartitionCopy {
     appends: VecDeque<BoxFuture<'static, Result<(), Rejection>>>,
     /// The source's leader epoch in the last batch that was received.
     last_batch_epoch: Option<i32>,
-    /// When the source has a new leader epoch, the last copied record is compared with the source
-    /// again, once per epoch. This is the last epoch that caused such a check.
+    /// The last leader epoch of the source that has triggered an overlap check. Each new epoch
+    /// triggers one such check, which compares the last copied record with the source.
     checked_epoch: Option<i32>,
     /// The source's log start, from the last response that passed all checks.
     source_start: Offset,

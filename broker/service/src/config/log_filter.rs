@@ -112,9 +112,9 @@ pub fn with_moved_targets(filter: &str) -> String {
         .split(',')
         .map(|it| it.split_at(it.find(['[', '=']).unwrap_or(it.len())))
         .collect();
-    // This function adds directives for the modules that have moved. It may add two for the same
-    // target, and the filter then obeys the last one. The addition that stems from the user's more
-    // specific directive should win, so handle the longer targets last.
+    // The loop below adds directives for the modules that have moved. If it adds two for the same
+    // target, the filter obeys the last one. Handle the user's longer targets last, so that the
+    // more specific directive wins.
     directives.sort_by_key(|(target, _)| target.len());
     let mut added = String::new();
     for (target, rest) in directives {

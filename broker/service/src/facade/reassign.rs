@@ -115,9 +115,9 @@ impl Broker {
         }
         let after = self.image();
         let outcome = |key: &PartitionKey| match before.evaluate_election(*key, kind)? {
-            // Derive the outcome from the metadata after the election. The expected winner may have
-            // failed before the command was applied. A former replica may also have won where no
-            // winner was expected.
+            // The outcome predicted from `before` may be wrong, so check the metadata after the
+            // election. The predicted winner may have failed before the command was applied. And
+            // where no candidate was predicted, a former replica may have won.
             ElectionOutcome::Winner(_) | ElectionOutcome::NoCandidate => {
                 Some(match after.evaluate_election(*key, kind)? {
                     ElectionOutcome::NotNeeded => {

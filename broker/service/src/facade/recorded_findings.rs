@@ -53,7 +53,7 @@ impl Broker {
             self.audit_change(principal, "ClearFindings");
             // The command clears only findings whose last event is at or before `revision`. A
             // selected finding survives if another event has been added to it meanwhile. So read
-            // the findings again, and report only those as cleared that are gone.
+            // the findings again, and report a finding as cleared only if it is gone.
             newer = self.image().recorded_findings(topic);
             newer.sort_by_key(|finding| finding.key);
             selected.retain(|it| newer.binary_search_by_key(&it.key, |new| new.key).is_err());

@@ -18,8 +18,9 @@ pub fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) -> BoxFu
     Box::pin(async move {
         let Some(tier) = &parts.tier else { return };
         // The recovery point is the time within which data must reach the tier. A backup of offsets
-        // is usable only once the records written before it are uploaded, which takes half of that
-        // time. So back up at least four times per recovery point.
+        // is usable only once the records written before it are uploaded, and that can take half of
+        // the recovery point. So that the backups fit into the other half, back up at least four
+        // times per recovery point.
         let period = tier.settings.snapshot_interval;
         let mut rounds = interval(
             tier.settings

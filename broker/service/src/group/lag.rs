@@ -249,9 +249,9 @@ fn sample_groups(
     (samples, lags)
 }
 
-/// Returns a group's lag in each topic. It first computes the lag as if the group had no committed
-/// offsets, and then corrects it for each offset. The cost thus grows with the number of offsets,
-/// not of partitions.
+/// Returns a group's lag in each topic. It starts from each topic's lag without any committed
+/// offsets, and then corrects that total for each offset of the group. The cost thus depends on the
+/// number of offsets, and not on the number of partitions.
 fn topic_lags(group: &Positions, logs: &Logs, now_ms: i64) -> BTreeMap<TopicId, GroupLag> {
     let without_offsets = |topic| {
         let total = LagTotal {

@@ -97,9 +97,9 @@ pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
 /// it assumes plain HTTP/2. It must be short: when the SDK of version 0.1 is given several
 /// addresses, it waits for the server to speak first, and gives up after a second.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
-/// Replaces [`TLS_SILENCE_MAX`] for loopback connections if logins are required. Version 0.1 of the
-/// command line reaches a pod through a tunnel, and there waits up to 5 s for the server's first
-/// bytes.
+/// Replaces [`TLS_SILENCE_MAX`] for loopback connections if logins are required. A connection
+/// through a tunnel to the pod arrives on loopback. Version 0.1 of the command line uses such a
+/// tunnel, and waits only 5 s for the server's first bytes, so this value must be shorter.
 pub const TLS_SILENCE_IN_TUNNEL_MAX: Duration = Duration::from_secs(3);
 /// Bytes that are read from a connection before it has logged in. They hold the largest token.
 /// A TLS handshake has the same limit.
@@ -650,10 +650,10 @@ pub const REPEATED_LOG_INTERVAL: Duration = Duration::from_secs(30);
 /// Backoff before reconnecting to an unreachable broker.
 pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 
-/// A broker replaces its stream of quorum messages after this time. The purpose is to depose a
-/// quorum leader that accepts no new streams, for example behind a draining proxy. Each proposal
-/// needs a new stream, so such a leader blocks all changes through its followers. Once the
-/// followers replace their streams, it stops receiving their responses, and loses its leadership.
+/// A broker replaces its stream of quorum messages after this time. That deposes a quorum leader
+/// that accepts no new streams, for example behind a draining proxy: it stops receiving its
+/// followers' responses. Such a leader must not stay, because a follower needs a new stream for
+/// each proposal, and so could change nothing.
 pub const QUORUM_STREAM_LIFETIME: Duration = Duration::from_secs(5);
 
 /// Attempts to reconnect to a broker without a message for it. They last an election timeout.

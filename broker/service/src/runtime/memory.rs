@@ -55,9 +55,10 @@ pub struct Memory {
     pub followers: FollowerMemory,
     /// State of the consumer groups coordinated here.
     pub groups: GroupMemory,
-    /// Memory for a gRPC message that does not fit into `ingest`, while an earlier message on the
-    /// same connection has only partly arrived. Waiting for `ingest` would pause the connection, so
-    /// the earlier message could never finish arriving.
+    /// Extra memory for gRPC messages that arrive interleaved on one connection. A message that
+    /// does not fit into `ingest` normally pauses its connection. If an earlier message on that
+    /// connection has only partly arrived, the pause would keep it from finishing, so the new
+    /// message uses this pool instead.
     pub interleaved: Pool,
     /// Counts the bytes of `ingest` and `interleaved` that are reserved for messages which have not
     /// fully arrived.

@@ -67,10 +67,10 @@ impl Monitor {
         result
     }
 
-    /// Runs a call that might not contact the store. A quick success then says nothing about the
-    /// store's health, so it is not recorded. A request and its retries take minutes to time out,
-    /// so a call is recorded as a failure as soon as it has had no response for
-    /// `silence_tolerated`.
+    /// Runs a call that might not contact the store. Its success says nothing about the store's
+    /// health if it is quick, and is then not recorded. A call that has had no response for
+    /// `silence_tolerated` is recorded as a failure at once, because a request and its retries take
+    /// minutes to time out.
     async fn call<T>(
         &self,
         kind: RequestKind,

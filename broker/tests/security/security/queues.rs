@@ -32,7 +32,8 @@ async fn grant_as_needed(
     needs: &[(Action, &str)],
     mut call: impl AsyncFnMut() -> String,
 ) {
-    // The image's revision would not do, because a partition's first append also raises it.
+    // Take a snapshot of the settings themselves. The image's revision cannot show whether they
+    // have changed, because a partition's first append also raises it.
     let settings = || {
         let image = cluster.brokers[0].broker.image();
         let topics = image.topics().map(|it| (it.id, it.revision));

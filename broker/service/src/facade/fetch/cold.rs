@@ -74,9 +74,9 @@ impl Broker {
         queue.extend(upcoming.iter().cloned().map(Some));
         let deadline = Instant::now() + COLD_FETCH_TIME_MAX;
         let mut largest_bytes = 0;
-        // After each read, a read-ahead is due, and this variable holds its read size. Starting the
-        // read-ahead at once would delay a response whose data is all cached. So it starts only
-        // when a read has to wait for the tier, or when the loop ends.
+        // The read size for a read-ahead that is due but has not started. One is due after each
+        // read, but starting it at once would delay a response whose data is all cached. So it
+        // starts only when a read has to wait for the tier, or when the loop ends.
         let mut window_read_bytes = None;
         for read in cold {
             let read_bytes = read

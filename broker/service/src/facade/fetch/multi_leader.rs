@@ -217,8 +217,9 @@ fn without_records(entry: &FetchEntry, fetched: FetchedPartition) -> FetchedPart
         Position::Offset(from) => {
             FetchedPartition::empty(Offset::new(from.unsigned_abs()), fetched.bounds)
         }
-        // An empty result must say at which offset to continue. That is unknown here: the requested
-        // position was not an offset, and the leader has not reported what it resolved to.
+        // An empty result must say at which offset to continue. That offset is unknown here: the
+        // request named a position such as a timestamp, and the leader has not reported the offset
+        // that it found.
         _ => FetchedPartition::failed(BrokerError::MemoryFull { what: "responses" }),
     }
 }

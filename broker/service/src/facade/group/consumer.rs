@@ -36,8 +36,8 @@ impl Broker {
     }
 
     /// Adds the current assignment to the heartbeat response of a member that subscribes by
-    /// pattern. An assignment is normally sent only with a new member epoch. But a change of
-    /// permissions alters the part that the member may see, without a new epoch.
+    /// pattern. An assignment is normally sent only with a new member epoch. But the member sees
+    /// only the topics that its permissions allow, and permissions can change without a new epoch.
     #[boxed]
     pub async fn repeat_assignment(
         &self,

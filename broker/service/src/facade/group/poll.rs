@@ -345,9 +345,9 @@ impl Poller<'_> {
         self.broker
             .charge(self.principal, QuotaKind::ConsumeBytes, bytes);
         self.broker.observe_sent(self.principal, bytes);
-        // A leader adds stored batches to the fetch metrics when it reads them, because a poll
-        // delivers every batch that was read. A leader does not add decoded records, because the
-        // poll may discard some of them. So add the decoded records here, on delivery.
+        // Add the decoded records to the fetch metrics here, on delivery. Their leader has not
+        // counted them, because the poll may discard some. Stored batches are always delivered, so
+        // the leader has already counted those.
         if decoded_count > 0 {
             let metrics = &self.broker.metrics;
             metrics.observe_fetch(decoded_count as u64, partitions.len() as u64, bytes);

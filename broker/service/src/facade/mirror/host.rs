@@ -127,9 +127,9 @@ impl Host for MirrorHost<'_> {
                 self.0.audit_change(&Principal::local(), &change);
             }
         }
-        // Wait until this broker has applied the change to its replicas. The next check of the
-        // partition limit counts only open replicas, and a promoted topic should be writable at
-        // once.
+        // Wait until this broker has applied the change to its replicas, for two reasons. The next
+        // check of the partition limit counts only open replicas, so new ones must be open by then.
+        // And a promoted topic should be writable at once.
         with_timeout("this broker's storage", self.0.metadata.wait_reconciled()).await
     }
 

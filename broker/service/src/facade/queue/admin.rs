@@ -130,8 +130,9 @@ impl Broker {
         key: &GroupKey,
     ) -> Result<Option<Vec<TopicId>>, BrokerError> {
         let find = || async move {
-            // A request to a queue raises the feature level, which rules out a downgrade. So first
-            // check with a plain description that the group is a queue.
+            // At an older feature level, any queue request raises the level, which rules out a
+            // downgrade. So first describe the group, which raises nothing, and send the queue
+            // request only if the group is a queue.
             if self.image().feature_level() < RECOVERY_LEVEL {
                 let group = self.describe_group(&Principal::local(), key).await?;
                 if group.summary.kind != GroupKind::Queue {

@@ -135,9 +135,9 @@ impl Broker {
             .partition(call.partition)
             .map(|it| it.leader_epoch);
         if let Some(epoch) = epoch.filter(|it| call.leader_epoch < Some(*it)) {
-            // The partition has a new leader, whose log may have been truncated. Update the queue's
-            // state to match that log, and write no dead letters now. The coordinator's next call
-            // then names only records that this leader has.
+            // The partition has a new leader, whose log may have been truncated. Write no dead
+            // letters now, but align the queue's state with that log. The coordinator then repeats
+            // the call with only the records that the new leader has.
             let leader = Leader {
                 route: self.route_to_leader(call.partition)?,
                 epoch,

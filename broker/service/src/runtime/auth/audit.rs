@@ -131,9 +131,9 @@ impl Audit {
         self.write(&event, 1);
     }
 
-    /// Counts a denial against its principal. The audit log guarantees to write
-    /// [`AUDIT_EVENTS_PER_PRINCIPAL_MIN`] denials per principal. Returns whether this principal now
-    /// has more.
+    /// Counts a denial against its principal. Returns whether the principal now has more than
+    /// [`AUDIT_EVENTS_PER_PRINCIPAL_MIN`] denials, the number that the audit log guarantees to
+    /// write.
     fn count_denial(&self, event: &AuditEvent) -> bool {
         let mut denials = self.denials.lock();
         let count = denials.entry(event.principal.clone()).or_default();

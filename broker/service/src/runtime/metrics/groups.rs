@@ -101,9 +101,8 @@ impl GroupMetrics {
                 }
                 None => _ = self.lag_seconds.remove(topic),
             }
-            // A lag is measured in records and in age. If the number of records is unknown, so is
-            // the age. The partitions with an unknown age therefore include all with an unknown
-            // lag.
+            // Use the count of partitions with an unknown age. It covers both measures of the lag,
+            // because a partition whose lag in records is unknown also has an unknown age.
             self.unknown_partitions
                 .get_or_create(topic)
                 .set(lag.age_ms.unknown_count.into());

@@ -57,9 +57,9 @@ impl Acquired {
     /// Whether this fetch may acquire more records from a partition, starting at `from`.
     ///
     /// `from` must lie after all offsets that this fetch has already requested from the
-    /// coordinator, for two reasons. The fetch's ranges must stay in order. And the coordinator may
-    /// have skipped a record that has failed repeatedly, in order to deliver that record alone;
-    /// this fetch must not go back for it.
+    /// coordinator. That keeps the fetch's ranges in order. It also keeps the fetch from going back
+    /// to a record that the coordinator has skipped on purpose: a record that has failed repeatedly
+    /// must be delivered alone.
     pub(super) fn may_continue(
         &self,
         partition: PartitionKey,

@@ -66,9 +66,9 @@ impl Leader {
                 Position::Earliest
             }
             Preparation::Start { .. } => reset_position(broker, group).await?,
-            // `Align` adjusts the queue's state to this leader's log, which is wrong if the leader
-            // was deposed. A leader reports its latest offset only while it is sure that it still
-            // leads, so request that offset as a check.
+            // `Align` adjusts the queue's state to this leader's log, so it must not run against a
+            // deposed leader. Request the latest offset as a check: a leader reports that offset
+            // only while it is sure that it still leads.
             Preparation::Align { .. } => Position::Latest,
         };
         let (offset, bounds) = self.resolve(broker, position).await?;

@@ -16,8 +16,8 @@ use crate::storage::partition::fetch::{Payload, ReadFormat};
 pub struct QueueFetch {
     pub group: GroupKey,
     pub holder: Holder,
-    /// The partitions to read, or `None` for all topics of the queue, each of which the caller must
-    /// be allowed to read.
+    /// The partitions to read. `None` selects all topics of the queue, and the caller must then be
+    /// allowed to read all of them.
     ///
     /// The fetch returns without waiting if a listed partition is denied or missing, or if the
     /// client wrongly expects this broker to lead it.

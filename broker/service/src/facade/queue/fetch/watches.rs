@@ -57,9 +57,9 @@ fn is_watched<K: PartialEq, O>(watches: &[Watch<K, O>], key: &PartitionKey, know
     watches.iter().any(|it| it.known.get(key) == Some(known))
 }
 
-/// Makes room for another watch. If `count_max` watches are running and the newest has run for
-/// `interval`, cancels them all. If the newest is younger than that, cancels nothing, and returns
-/// the time at which to try again.
+/// Makes room for another watch if `count_max` watches are running. All of them are cancelled once
+/// the newest has run for `interval`. Until then, nothing is cancelled, and the result is the time
+/// at which to try again.
 fn make_space<K, O>(
     watches: &mut Vec<Watch<K, O>>,
     count_max: usize,
@@ -238,9 +238,9 @@ impl Watches {
         while let Some((known, positions)) = take_ended(&mut self.coordinator, context) {
             result = Poll::Ready(Ok(()));
             for ((key, known), position) in known.into_iter().zip(positions?) {
-                // Update a cursor only if it still has the position from when the watch started. If
-                // the cursor has moved, a request for locks has returned a position, which may be
-                // newer than the watch's result.
+                // Update a cursor only if its position is unchanged since the watch started.
+                // Otherwise the cursor got its position from a request for locks, and that position
+                // may be newer than the watch's result.
                 if let Some(cursor) = cursors
                     .get_mut(&key)
                     .filter(|it| it.position == known && known != position)
