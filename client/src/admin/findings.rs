@@ -12,13 +12,15 @@ use crate::error::Error;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RecordedFindings {
-    /// The selected findings, newest first. At most 10,000 are listed, so one topic always fits.
+    /// The selected findings, newest first. At most 10,000 are listed, which is enough for all
+    /// findings of one topic.
     pub findings: Vec<RecordedFinding>,
     /// The number of selected findings, including those that are not listed.
     pub selected_count: i64,
     /// The metadata revision of the last event among the selected findings, or 0 if there are none.
     pub revision: i64,
-    /// The number of findings that were not selected, because they have a later event.
+    /// The number of findings that were not selected, because one of their events was recorded
+    /// after the requested revision.
     pub newer_count: i64,
     /// Whether the cluster still has findings about its clocks. See [`Admin::clock_findings`].
     pub is_clock_suspect: bool,
@@ -68,8 +70,8 @@ impl Admin {
 
     /// Clears the findings about past events, of one topic or of all, and returns them.
     ///
-    /// Pass the `revision` of an earlier [`Admin::recorded_findings`]. A finding with a later event
-    /// stays, so nothing is cleared unseen.
+    /// Pass the `revision` from an earlier [`Admin::recorded_findings`]. A finding that has gained
+    /// an event since that revision is kept, so that no event is cleared before you have seen it.
     pub async fn clear_findings(
         &self,
         topic: Option<&str>,

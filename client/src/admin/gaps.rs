@@ -1,4 +1,4 @@
-//! The ranges of offsets that losses and restores have left without records.
+//! Gaps: the ranges of offsets that a partition has skipped after a loss of records or a restore.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -41,8 +41,9 @@ impl TopicGaps {
 }
 
 impl Admin {
-    /// Returns the gaps that losses and restores have left in a topic. A difference of offsets counts
-    /// records only without them.
+    /// Returns the gaps that losses and restores have left in a topic. A gap is a range of offsets
+    /// without records. To count the records between two offsets, subtract the gaps from their
+    /// difference.
     pub async fn topic_gaps(&self, topic: &str) -> Result<TopicGaps, Error> {
         let name = topic.to_owned();
         let request = self.transport().unary_request(v1::GetTopicRequest { name });

@@ -554,10 +554,9 @@ impl Member {
             let is_same_topic = existing
                 .as_ref()
                 .is_some_and(|owned| owned.topic_id == entry.topic_id);
-            // A partition that this member already holds keeps its state, with two exceptions. The
-            // state is reset if the topic was recreated. It is also reset if, in the first
-            // assignment on a new stream, the broker does not resume at the position that this
-            // member sent.
+            // A partition that this member already holds keeps its state, with two exceptions: the
+            // topic was recreated, or a new stream does not resume at the position that this member
+            // sent. The latter shows in the stream's first assignment.
             let is_kept = existing.is_some_and(|owned| {
                 owned.is_revoked = false;
                 is_same_topic && (!is_first_on_stream || owned.cursor.position == offset)

@@ -93,7 +93,7 @@ impl Member {
         match event {
             ReadEvent::Started(offset) => {
                 owned.cursor.position = offset;
-                // Only a seek or the first start sets the processed offset. In any other case the
+                // Move the processed offset only after a seek or at the first start. Otherwise the
                 // reader has merely resumed, and the application may still be processing the batch
                 // before `offset`.
                 if owned.seek.take().is_some() || remote.start.is_some() {

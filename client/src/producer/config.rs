@@ -41,9 +41,9 @@ pub struct ProducerConfig {
     /// more, the next batch waits for a sixteenth of the acknowledgement time, but at most 20 ms.
     pub linger: Duration,
     /// Maximum bytes of records that are buffered or awaiting acknowledgement. Beyond this, `send`
-    /// waits. If the producer has several partitions, `send` also waits while the record's
-    /// partition holds over four times the buffer's free space. So an offline partition cannot fill
-    /// the buffer. Default: 32 MiB.
+    /// waits. So that an offline partition cannot fill the buffer, a producer with several
+    /// partitions also limits each of them: `send` waits while the record's partition holds more
+    /// than four times the buffer's free space. Default: 32 MiB.
     pub buffer_bytes_max: usize,
     /// Maximum time from `send` to acknowledgement, including retries. Older records are never
     /// resent. Default and maximum: 2 minutes.

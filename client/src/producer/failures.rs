@@ -68,8 +68,7 @@ pub(super) struct Failures {
     /// For each task, the failed records that it has sent. The entry stays until that task itself
     /// has flushed, even if another task's flush has reported the same records.
     by_caller: HashMap<Caller, Tally>,
-    /// The failures of all batches with an id below this one were reported by a flush that has
-    /// finished.
+    /// Finished flushes have reported the failures of all batches with an id below this one.
     reported_before: u64,
 }
 

@@ -47,8 +47,8 @@ pub(super) struct State {
     /// that delivery is confirmed.
     is_isolating: bool,
     /// Set if the last delivery had to run alone. The next delivery may have to run alone too, so
-    /// the worker grants a credit of only 1. That delivery then uses up all credit, which saves
-    /// draining and reopening the stream.
+    /// the worker grants a credit of only 1. No credit is then left to withdraw, so the stream need
+    /// not be drained and reopened.
     is_cautious: bool,
     is_closed: bool,
     failure: Option<Error>,

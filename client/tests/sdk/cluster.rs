@@ -23,8 +23,8 @@ async fn cluster() -> [FakeBroker; 3] {
     [first, second, third]
 }
 
-/// Returns a client that is connected to all three brokers. Before that, a slow connection attempt
-/// could make the client send a request through another broker.
+/// Returns a client that has already connected to all three brokers. With a connection still
+/// pending, the client could send a request through another broker than the test expects.
 async fn connected_client(first: &FakeBroker) -> headwater_client::Client {
     let client = first.client();
     for id in [3, 2, 1] {

@@ -274,9 +274,9 @@ func (g *Group) releaseRevoked() {
 	}
 	for _, p := range g.revoked {
 		p.isGone = true
-		// If the partition is already back in this member's assignment, the broker has chosen its
-		// start offset before the last commit. In that case keep the entry in `former`, so that the
-		// member can skip the records that it has finished.
+		// Keep the entry in `former` if the partition has already been assigned to this member
+		// again. The broker then chose its start offset before the last commit, so the member needs
+		// the entry to skip the records that it has finished.
 		if g.partitions[p.partitionKey] == nil {
 			delete(g.former, p.partitionKey)
 		}

@@ -124,8 +124,8 @@ func (c caller) prepareRetry(ctx context.Context, failed route, failure *Error) 
 	}
 }
 
-// attempt sends the request once. gRPC fills in `broker` only if the request was sent, which tells
-// the caller whether a failed attempt may have taken effect.
+// attempt sends the request once. gRPC fills in `broker` only if the request was sent. After a
+// failure, the caller can thus tell whether the attempt may have taken effect.
 func (c caller) attempt(ctx context.Context, conn connection, method string, request, response any, broker *peer.Peer) *Error {
 	timeout := c.requestTimeout
 	if waiting, ok := request.(interface{ GetMaxWaitMs() int32 }); ok {

@@ -30,8 +30,8 @@ const (
 )
 
 const (
-	// The limit on a decompressed batch. It is twice the size that the broker decompresses when it
-	// decodes a batch for a client.
+	// The largest decompressed batch that the client accepts. It is twice the limit that the broker
+	// applies when it decodes a batch for a client.
 	decompressedBytesMax = 32 << 20
 	// The broker decompresses a batch to validate it, and limits the memory for that work. The zstd
 	// window must fit into this memory.

@@ -72,9 +72,9 @@ func (g *Group) Commit(ctx context.Context, record Record) error {
 	defer g.mu.Unlock()
 	name := TopicPartition{record.Topic, record.Partition}
 	for _, p := range g.owned() {
-		// If the record lies beyond this member's highest position, it was delivered in an earlier
-		// ownership of the partition. The topic may have been deleted and created again since, so
-		// such a record is not committed.
+		// Commit the record only if it was delivered since the partition was last assigned. A
+		// record beyond the member's highest position is from an earlier assignment, and the topic
+		// may have been deleted and created again since.
 		if p.isIntroduced && p.matches(name) && record.Offset < max(p.position, p.reached) {
 			if record.Offset == p.position {
 				// The record was about to be delivered again, for example because its handler

@@ -118,8 +118,8 @@ type failure struct {
 	count   int
 	err     error
 	records []FailedRecord
-	// Some flush has returned this failure. The failure is kept until a flush with the context of
-	// the records' Send has returned it too.
+	// Some flush has returned this failure. It is still kept until the caller that sent the records
+	// has flushed too. That caller is identified by the context that it passed to Send.
 	isReported bool
 }
 

@@ -24,8 +24,8 @@ type member struct {
 	group  *Group
 	caller caller
 
-	// The last value seen of [membership.progress], and the time at which the application last made
-	// progress.
+	// `progress` is the value of [membership.progress] at the last check. `progressAt` is the time
+	// at which the application last made progress.
 	progress   uint64
 	progressAt time.Time
 	// The last time at which a stream showed that the membership is alive.

@@ -108,8 +108,9 @@ func (q *partitionQueue) onResponse(b *batch) {
 
 func (q *partitionQueue) onLostResponse(b *batch, failure *timedFailure) {
 	q.onResponse(b)
-	// A batch without a response may be stored. The exception is a batch that follows a definite
-	// rejection, because the broker then rejects all later batches of the window.
+	// The broker may have stored a batch that got no response. The exception is a batch that
+	// follows a definite rejection, because the broker then rejects all later batches of the
+	// window.
 	isAfterRejection := q.rejection != nil && !isOutcomeUnknown(q.rejection)
 	b.mayBeStored = b.mayBeStored || !isAfterRejection
 	q.isBroken = true

@@ -141,10 +141,10 @@ func (p *Producer) awaitCapacity(ctx context.Context, record *Record) (time.Time
 // returns. If ctx ends while records are pending, Flush returns ctx.Err(). If FlushTimeout passes
 // first, it returns a [FlushError].
 //
-// A failed record is reported by every flush that waits for it, and by every flush that starts
-// before the failure has been reported once. It is also reported by the next Flush that has the
-// same ctx as the record's Send. So concurrent callers should each pass their own context to both
-// Send and Flush.
+// Concurrent callers should each pass their own context to both Send and Flush, because a failed
+// record is always reported by the next Flush with the same ctx as its Send. It is also reported by
+// every flush that waits for the record, and by every flush that starts before the failure has been
+// reported once.
 func (p *Producer) Flush(ctx context.Context) error {
 	p.warnIfNeverUsed()
 	return p.flush(ctx, ctx, (*FlushError).first)

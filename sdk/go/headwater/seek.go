@@ -178,9 +178,9 @@ func (g *Group) moveIntoRange(p *assignedPartition, failure *Error) bool {
 	}
 	nearest := max(min(p.position, end), start)
 	g.warnOutOfRange(p, p.position, nearest)
-	// If `isJump` is true, the seek also sets the offset to commit. Do that only when moving
-	// backwards. Moving it forwards would commit delivered records that the application has not
-	// finished.
+	// The last argument, `isJump`, makes the seek also set the offset to commit. Pass true only
+	// when moving backwards. Moving that offset forwards would commit delivered records that the
+	// application has not finished.
 	g.startSeek(p, AtOffset(nearest), nearest < p.position)
 	return true
 }

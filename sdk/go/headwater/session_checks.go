@@ -111,8 +111,8 @@ func (s *session) checkSuspended(ctx context.Context, now time.Time) {
 			g.log.warn("headwater: a partition is unavailable, and the others continue",
 				"group", g.name, "topic", data.Topic, "partition", data.Partition, "error", entryError(data.Error))
 		}
-		// The whole fetch has failed. Its credentials, which are those of the stream, may have
-		// expired. Or one leader hangs while other partitions are available again. A new stream
+		// The whole fetch has failed, which has two likely causes: the stream's credentials have
+		// expired, or one leader hangs while other partitions are available again. A new stream
 		// helps in both cases.
 		if failure != nil && time.Since(s.openedAt) > suspendedCheckMax {
 			return errReopen

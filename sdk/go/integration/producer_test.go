@@ -186,9 +186,9 @@ func TestAKeyGoesToItsPartitionOfAReplacedTopicAtOnce(t *testing.T) {
 	s := newSite(t, partitions(2))
 	producer := s.client.Producer("orders", nil)
 	must(producer.Send(s.ctx, headwater.Record{Key: []byte("a")}).Wait(s.ctx))
-	// With 2, 5 and 11 partitions, this key belongs to partition 1, 3 and 7. Stale metadata would
-	// thus choose partition 1 in the first round, which the producer has never written to, and
-	// partition 3 in the second round, which it has written to.
+	// This key belongs to partition 1 of 2, to partition 3 of 5, and to partition 7 of 11. So stale
+	// metadata would choose partition 1 in the first round, and partition 3 in the second. That
+	// covers both a partition that the producer has never written to, and one that it has.
 	record := headwater.Record{Key: []byte("d")}
 	for _, count := range []int32{5, 11} {
 		succeeds(s, s.client.DeleteTopic(s.ctx, "orders"))

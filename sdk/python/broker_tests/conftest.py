@@ -18,7 +18,7 @@ def isolated_settings(monkeypatch):
 
 @pytest.fixture(scope="session")
 def broker():
-    """Shared by the tests that neither stop nor configure it."""
+    """A broker that is shared by all tests that neither stop nor configure it."""
     with Broker() as broker:
         yield broker
 

@@ -34,7 +34,7 @@ def store(client, values):
 
 @pytest.fixture
 def shop(headwater_broker, admin, tmp_path):
-    """The login before its denial."""
+    """Creates the user `shop`, who may read and write `orders` and is not denied `describe` yet."""
     password = tmp_path / "password"
     password.write_text("a long enough password")
     for command in (

@@ -16,7 +16,7 @@ from support import TIMEOUT, committed, fill, in_event_loop, numbers, poll_until
 
 @pytest.fixture
 def two_partitions(client, name):
-    """Each has the numbers below 10."""
+    """A topic with two partitions, each of which has the numbers below 10."""
     client.topics.create(name, partitions=2)
     for partition in range(2):
         fill(client, name, 10, partition=partition)

@@ -12,7 +12,7 @@ from support import TIMEOUT, committed, fill, in_event_loop, numbers, poll_until
 
 @pytest.fixture
 def outputs(client, topic):
-    """An empty topic. `topic` has 5,000 records."""
+    """Returns an empty topic for output, and fills the input topic `topic` with 5,000 records."""
     fill(client, topic, 5000)
     client.topics.create(f"{topic}-out", partitions=1)
     return f"{topic}-out"

@@ -107,7 +107,8 @@ export class Worker implements AsyncDisposable {
       held.set(delivery, processing);
     };
     // The broker sets `runAlone` if a record may crash the worker. Such a record runs alone, so that a crash fails no
-    // other record. It is enough to wait until the other locks have ended. A handler without a lock may never end.
+    // other record. Wait only for the other records' locks to end, and not for their handlers, because a handler that
+    // has lost its lock may never return.
     const waitForLocked = async () => {
       await Promise.all([...held.keys()].map(({ unlocked }) => unlocked));
       // One turn of the event loop lets the finished handlers remove their deliveries from `held`.

@@ -54,8 +54,9 @@ impl Accumulator {
         let mut state = self.state();
         let batch = state.pending.get_mut(&ticket.id);
         let batch = batch.expect("a ticket's batch is pending");
-        // With `stop_on_failure`, a failure stops the producer. If the application still holds a
-        // `Delivery` of this batch, it will notice the failure, which then need not be logged.
+        // The failure need not be logged if the application will notice it anyway. That is the case
+        // if it stops the producer (`stop_on_failure`), and the application still holds a
+        // `Delivery` of this batch.
         let is_known = self.config.stop_on_failure && batch.delivery.has_clones();
         let is_complete = batch.resolve(ticket.records, outcome);
         if !is_complete {

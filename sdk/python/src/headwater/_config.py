@@ -111,8 +111,8 @@ def resolve(endpoint: str | None, options: ClientOptions) -> Config:
 def _override(lower: dict[str, Any], upper: dict[str, Any]) -> dict[str, Any]:
     """Merges two sets of settings, of which `upper` takes precedence.
 
-    If `upper` has any login setting, the login of `lower` is dropped. The exception: a user from `lower` is combined
-    with a password from `upper`, or the reverse, unless the two name different users.
+    If `upper` has any login setting, the login of `lower` is dropped. But if one side has the user and the other the
+    password, the two are combined, unless the sides name different users.
     """
     dropped = set(_LOGIN_KEYS) if upper.keys() & _LOGIN_KEYS else set()
     is_other_user = "user" in lower and "user" in upper and lower["user"] != upper["user"]

@@ -39,9 +39,9 @@ CHANNEL_OPTIONS = (
 # With its default polling engine, epoll, gRPC sometimes aborts in the child of a process that forks during a call. An
 # open stream is always such a call, so the SDK selects the engine `poll`.
 #
-# gRPC reads most of its environment variables together, when the process first uses it. If the SDK made gRPC read them
-# at import, gRPC would miss the variables that the program sets later. So this variable stays set until the SDK creates
-# its first channel. `putenv` sets it without showing it in `os.environ`.
+# gRPC reads most of its environment variables at once, when the process first uses it. The SDK must not trigger that at
+# import, or gRPC would miss the variables that the program sets later. So this variable has to stay set until the SDK
+# creates its first channel. `putenv` sets it without showing it in `os.environ`.
 _POLL_STRATEGY = "GRPC_POLL_STRATEGY"
 if _POLL_STRATEGY not in os.environ:
     os.putenv(_POLL_STRATEGY, "poll")

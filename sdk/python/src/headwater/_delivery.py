@@ -98,7 +98,8 @@ class Delivery:
         # checks `_confirmation`.
         while self._confirmation is None and monotonic() + lock_duration / 3 < min(self._renews_until, expires_at):
             await asyncio.sleep(lock_duration / 3)
-            # If the handler of a postponed delivery has started during the sleep, `_renews_until` has changed.
+            # Check the limit again. If this delivery was waiting for its turn and its handler has started during the
+            # sleep, `_renews_until` has changed.
             if monotonic() >= self._renews_until:
                 break
             try:

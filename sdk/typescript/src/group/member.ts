@@ -111,8 +111,8 @@ export class Member {
     this.fetcher.reset();
     const known = [...this.partitions.values()].filter(({ position }) => position !== UNKNOWN_OFFSET);
     for (const partition of known) partition.sentPosition = partition.position;
-    // A position of 0 may only mean that the broker could not resolve the start, so it is not sent. The broker then
-    // starts at the group's offset, which is also correct if the real start was 0.
+    // Do not send a position of 0 that may be a placeholder for a start that the broker could not resolve. The broker
+    // then starts at the group's offset, which is also correct if the real start was 0.
     const positions = known.filter((it) => !it.mayBeUnresolved).map((partition) => partition.at(partition.position));
     return { ...this.#settings.open, encoding: this.fetcher.encoding, positions };
   }
@@ -181,9 +181,9 @@ export class Member {
     const isRetained = partition.ownership === "owned" && offset === partition.sentPosition;
     if (!isRetained && !partition.mayContinueFrom(offset)) return false;
     if (!isRetained) {
-      // The broker has started at the group's offset. This member has already delivered the records from there to
-      // `position`, so it may still commit them. If it could not, a batch that takes longer than the processing timeout
-      // would never be committed, and would repeat forever.
+      // The broker has started at the group's offset, but this member has already delivered the records from there to
+      // `position`. Keep that progress, so that the member can still commit it. Otherwise a batch that takes longer
+      // than the processing timeout would never be committed, and would repeat forever.
       partition.wasInterrupted = partition.isAnnounced;
       if (offset !== partition.committed && offset > partition.processed) partition.processed = offset;
       partition.committed = offset;

@@ -122,8 +122,9 @@ export class Rebalancer {
         if (!partition || !unread.includes(partition) || partition.needs) continue;
         if (stored.offset === partition.position) continue;
         this.#member.fetcher.warnOfMove(partition, stored.offset, partition.position);
-        // A committed offset beyond the log's end would skip new records later. Setting `committed` makes the next
-        // commit overwrite it. Position 0 is excluded, because it may only mean that the broker's lookup failed.
+        // The group's stored offset is outside the log. If it is beyond the end, it would later skip new records. Put
+        // it into `committed`, so that it differs from the member's progress and the next commit overwrites it. Do not
+        // do so at position 0, which may only mean that the broker's lookup failed.
         if (partition.position > 0n) partition.committed = stored.offset;
       }
     } catch (error) {

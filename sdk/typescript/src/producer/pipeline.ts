@@ -242,8 +242,8 @@ export class Pipeline {
   }
 
   #onLookupFailure(error: unknown): void {
-    // After `DENIED`, a `CursorSender` takes over, unless records are already assigned to partitions. It cannot send
-    // those records, and newer records must not overtake them.
+    // After `DENIED`, a `CursorSender` normally takes over. It cannot if some records are already assigned to
+    // partitions: it could not send those, and newer records must not overtake them.
     if (!hasReason(error, "DENIED") || [...this.#accumulator.active].some(({ isEmpty }) => !isEmpty)) {
       this.#onFailure(error);
       return;

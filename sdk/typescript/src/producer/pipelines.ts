@@ -25,8 +25,8 @@ export class Pipelines {
   }
 
   /**
-   * The default timeout of `flush` and `close`. An attempt may still be running when a record's retry timeout ends.
-   * This timeout is longer, so the flush reports that attempt's error instead of `FLUSH_TIMEOUT`.
+   * The default timeout of `flush` and `close`. It exceeds the retry timeout, because a last attempt may still be
+   * running when that ends. The flush thus reports the attempt's error instead of `FLUSH_TIMEOUT`.
    */
   get flushTimeoutMs(): number {
     return Math.min(INT32_MAX, this.connection.retryTimeoutMs + 2 * this.connection.requestTimeoutMs);

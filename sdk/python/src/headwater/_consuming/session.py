@@ -183,8 +183,8 @@ class Session:
         stream, (opened, first) = await self._transport.open(request, pb.ConsumeResponse, 2)
         try:
             if self.assigned and self._may_have_expired():
-                # The group may have removed the member, but the request has sent the member's old positions. Drop the
-                # partitions and reconnect, so that reading starts at the committed offsets.
+                # The group may have removed the member, in which case the positions in the request are outdated. Drop
+                # the partitions and reconnect, so that reading starts at the committed offsets.
                 self._lose_all()
                 return
             if first.HasField("assignment"):
@@ -239,8 +239,8 @@ class Session:
             if not partition.has_position:
                 partition.restart(listed.next_offset)
             elif listed.next_offset != positions.get(partition.key, listed.next_offset):
-                # The broker accepts the position that the member sent only if the member has owned the partition
-                # without a gap. It has chosen another offset, so the partition was lost in between.
+                # The broker has not resumed at the position that the member sent. It ignores that position only if the
+                # member's ownership was interrupted, so the partition was lost in between.
                 self._remove(partition, is_lost=True)
             elif listed.next_offset != partition.next_offset:
                 self.rewind(partition)

@@ -87,7 +87,8 @@ def flush_error(groups: Sequence[FailureGroup], failed_count: int, pending_count
         counts.append(f"{records_text(pending_count)} still pending")
     first = groups[0].error if groups else Error(StatusCode.DEADLINE_EXCEEDED, "", "the flush has timed out")
     if not isinstance(first, Error):
-        # Any other exception comes from the application, such as from its `password` or `token` function.
+        # An exception that is not an `Error` comes from the application, such as from its `password` or `token`
+        # function.
         return first
     message = f"{first.message} ({', '.join(counts)})"
     error = FlushError(first.code, first.reason, message, first.metadata, first.retry_after)

@@ -1,8 +1,8 @@
 """Tracks the failed records of one producer, and decides which `flush` reports them.
 
 The records that are sent between two calls of `flush` form an epoch. A flush waits for the records of all epochs before
-its call. It reports a failure among these records in two cases: no flush had reported the failure when this flush
-began, or the calling thread or task has sent the record and has not been told of the failure yet.
+its call. It reports each failure among these records that no flush had reported when it began. It also reports the
+failures of its own thread's or task's records, unless that thread or task has already been told of them.
 """
 
 import weakref

@@ -346,7 +346,8 @@ class Pipeline:
                 partition = self._busy[index] = self._partitions[index]
                 partition.add(routed, layout.batch_bytes_max, created_at)
             self._unrouted.popleft()
-            # A caller in `admit` may be waiting because these records counted against every partition's share.
+            # While these records had no partition, they counted against every partition's share of the queue. Wake any
+            # caller in `admit` that waits because of them.
             self._progress.notify()
 
     def _assign_identities(self) -> None:
@@ -423,7 +424,8 @@ class Pipeline:
                 await asyncio.sleep(max(error.retry_after, _SUPERVISE_INTERVAL))
             else:
                 self._fail_all(error, spares_in_flight=True)
-                # The batches in flight were not failed, and would make `_step` start the job again at once. So pause.
+                # The batches in flight are still pending, so `_step` would start this job again at once. Pause to avoid
+                # a busy loop.
                 await self._progress.wait_until(lambda: not self._pending, monotonic() + _SUPERVISE_INTERVAL)
 
     async def _look_up(self) -> None:
