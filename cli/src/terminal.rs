@@ -4,8 +4,9 @@
 use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 
-/// ESC is escaped in all output, so the program's own control sequences use this placeholder for it
-/// until they are written. The placeholder is random, so no client can imitate it.
+/// A placeholder for ESC in the program's own control sequences. All output has its real ESC
+/// characters escaped, and only then is the placeholder replaced with ESC. It is random, so no
+/// client can imitate it.
 static INTRODUCER: OnceLock<String> = OnceLock::new();
 
 /// Returns a control sequence, such as `1m` for bold, in a form that [`write()`] passes on.

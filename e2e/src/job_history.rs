@@ -11,12 +11,15 @@
 //! | `confirmed` | after a broker has confirmed them |
 //!
 //! A delivery happens when the coordinator locks the record: after the worker's request, and before
-//! `received`. It may wait in a client while its lock ends and another worker accepts the job. So a
-//! late `received` alone proves nothing. Each of these proves a delivery after a confirmed accept:
+//! `received`. A delivered job may wait inside a client while its lock ends and another worker
+//! accepts it. So a `received` after `confirmed` is not a violation in itself. Only these two cases
+//! prove that a job was delivered after a confirmed accept:
 //!
-//! - The request follows `confirmed`. With a prefetch of N, a job is requested after the worker has
-//!   begun to take the Nth job before it. For Kafka's client, only `started` is such a bound.
-//! - Two accepts are confirmed. Workers accept every repeat, so this finds those of Kafka's client too.
+//! - The worker requested the job after `confirmed`. With a prefetch of N, a request comes after
+//!   the worker has begun to take the Nth job before it. For Kafka's client, we only know that the
+//!   request comes after `started`.
+//! - Two accepts are confirmed. Workers accept every repeated delivery, so this also finds the
+//!   repeats that Kafka's client receives.
 //!
 //! An accept without `confirmed` may have taken effect, even after an error, because clients retry.
 //! Such a job may be delivered again. Otherwise it is counted as in doubt, and never as confirmed.

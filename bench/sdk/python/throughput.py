@@ -109,8 +109,9 @@ def confluent_consume(address: str, topic: str, count: int, value_bytes: int) ->
     def sizes() -> Iterable[list[int]]:
         remaining = count
         while True:
-            # `consume` waits for a full batch, so request no more records than remain. It returns
-            # an error as a message, whose value then fails the check of the sizes.
+            # `consume` waits for a full batch, so request no more records than remain. Errors need
+            # no separate check: `consume` returns them as messages, whose values then have the
+            # wrong size.
             batch = consumer.consume(min(BATCH_RECORDS, remaining), timeout=1)
             remaining -= len(batch)
             yield [len(message.value() or b"") for message in batch]

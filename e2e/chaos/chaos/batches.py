@@ -7,7 +7,8 @@ from collections.abc import Iterator
 # Base offset and length, which counts the bytes after these two fields.
 _PREFIX = struct.Struct(">qi")
 _HEADER_BYTES = 61
-# The low byte of the attributes, and its bit for a control batch, such as the filler of a gap.
+# The position of the low byte of a batch's attributes, and the bit in that byte that marks a
+# control batch, such as a filler for skipped offsets.
 _ATTRIBUTES_POSITION = 22
 _CONTROL = 0x20
 

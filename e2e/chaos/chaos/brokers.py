@@ -36,7 +36,7 @@ class Brokers:
             "limits.connections_max": "500",
             "limits.partitions_max": "500",
             "listen.kafka": f"0.0.0.0:{KAFKA_PORT}",
-            # The default is one shard on a small machine.
+            # Use two shards even on a small machine, where the default would be one.
             "storage.shards": "2",
             "memory.limit_bytes": f"{MEMORY_LIMIT_MIB}MiB",
             "storage.background_sync_interval": f"{BACKGROUND_SYNC_INTERVAL_S}s",

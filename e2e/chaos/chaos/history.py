@@ -70,7 +70,7 @@ class History:
             return max((each.stop for each in self.ranges[consumer, partition]), default=0)
 
     def random_read_offset(self, consumer: str, partition: Partition, random: Random) -> int:
-        """Returns an offset that the consumer has read, and so none inside a gap."""
+        """Returns an offset that the consumer has read. It therefore never lies in a gap."""
         with self._lock:
             ranges = self.ranges[consumer, partition] or [range(1)]
             return random.choice(random.choices(ranges, [len(each) for each in ranges])[0])

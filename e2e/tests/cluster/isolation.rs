@@ -35,9 +35,9 @@ pub(crate) struct Network {
     pub(crate) peers: Proxy,
     /// The third broker's Kafka port.
     pub(crate) kafka: u16,
-    /// The proxy for the third broker's client port. That broker advertises the proxies' host to
-    /// its peers, and a broker advertises the same host to clients. So clients need a proxy there
-    /// too.
+    /// The proxy for the third broker's client port. A broker advertises one host to both peers and
+    /// clients. The third broker advertises the proxies' host for its peers' sake, so clients need
+    /// a proxy on that host too.
     _clients: Proxy,
     _secret: tempfile::TempDir,
 }

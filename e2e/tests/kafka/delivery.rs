@@ -200,8 +200,9 @@ async fn check_clients(server: Server, bootstrap: &str) {
     let cases = CLIENTS
         .into_iter()
         .flat_map(|name| reads.map(|read| (name, read)));
-    // Skip Faust for uncommitted reads of the transactional topic. Without `exactly_once`, it waits
-    // for a record at the last marker's offset, also on Kafka.
+    // Skip Faust for uncommitted reads of the transactional topic. Without `exactly_once`, Faust
+    // waits for a record at the last marker's offset, which never comes. It does the same against
+    // Kafka.
     let cases = cases.filter(|(name, (topic, is_committed))| {
         *name != "faust" || *is_committed || topic.name == compacted.name
     });

@@ -34,8 +34,8 @@ async fn continues_after(stop: fn(&mut Broker)) {
     let mut job = KafkaClient::named("librdkafka").start(&cluster.bootstrap, &args);
     transact(&mut job, 0).await;
 
-    // The job must refresh its metadata before it sends offsets. To force that, let the coordinator
-    // that will stop also lead the job's output.
+    // The job must refresh its metadata before it sends offsets. To force that, make the
+    // coordinator, which the test will stop, also the leader of the job's output partitions.
     let coordinator = cluster.coordinator(SOURCE).await;
     let [second, third] = [0, 1].map(|step| (coordinator + step) % 3 + 1);
     for partition in 0..PARTITIONS {

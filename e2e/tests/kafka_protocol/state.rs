@@ -83,7 +83,7 @@ pub(crate) enum State {
     ShareSession,
     /// Like `ShareSession`, after those offsets were released.
     ReleasedShareSession,
-    /// The session holds 100 offsets, starting at 3, which is the most that the group may lock. The
+    /// The session holds 100 offsets, the most that the group may lock, starting at offset 3. The
     /// partition has further records.
     FullShareSession,
     /// The session holds the offsets 3 to 5, and the group has a dead-letter topic.

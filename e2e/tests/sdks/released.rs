@@ -1,5 +1,5 @@
-//! Compatibility with release `17bcac56`. Its applications, SDKs and brokers are each tested with
-//! the current versions of the other two.
+//! Compatibility with release `17bcac56`. There are three parts: applications, SDKs and brokers.
+//! Each part from that release is tested with the current versions of the other two.
 
 use std::path::PathBuf;
 use std::process::Command;

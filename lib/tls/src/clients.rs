@@ -118,9 +118,9 @@ impl PartialEq for ClientAuthorities {
 /// The facts of a verified client certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientCertificate {
-    /// The client's name. A certificate with one URI name gives that URI, and one with several
-    /// gives `None`. Without URI names, a single common name is used. If there are several common
-    /// names, the whole subject is used, and if there is none, the first DNS name.
+    /// The client's name, taken from the first of these that the certificate has: its URI name, its
+    /// common name, or its first DNS name. Several URI names give `None`, and several common names
+    /// give the whole subject.
     pub name: Option<String>,
     /// The names by which Kafka's ACLs may refer to this client.
     pub subjects: Vec<String>,

@@ -132,9 +132,9 @@ pub(super) fn reclaimable_slots<'a>(
         return Vec::new();
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
-    // If a broker has left, delete its claim only after the StatefulSet has shrunk, because the
-    // StatefulSet would recreate the claim. If a volume is empty, delete its claim at once, while
-    // its pod still runs, because only a running broker can confirm that its volume is empty.
+    // A claim is deleted in two cases. If its broker has left, wait until the StatefulSet has
+    // shrunk, because the StatefulSet would recreate the claim. If its volume is empty, delete it
+    // while the pod still runs, because only a running broker can confirm that the volume is empty.
     let surplus = surplus.iter().filter(|slot| {
         has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
     });

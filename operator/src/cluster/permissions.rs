@@ -32,8 +32,8 @@ impl Backoff for WatchBackoff {
     fn reset(&mut self) {}
 }
 
-/// Returns a `Readiness` if the operator's Role is missing. It probes with a read, because a write
-/// can also be forbidden by a quota or an admission rule, with the same status code.
+/// Returns a `Readiness` that reports the problem if the operator's Role is missing. The probe is a
+/// read, because a write could get the same status code from a quota or an admission rule.
 pub(super) async fn check(context: &Context, namespace: &str) -> Option<Readiness> {
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let listed = pods.list_metadata(&ListParams::default().limit(1)).await;

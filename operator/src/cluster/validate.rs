@@ -71,8 +71,9 @@ pub(super) struct ValidCluster {
     /// operator get it only with their next image change, because upgrading the operator must not
     /// restart brokers.
     pub(super) omits_anti_affinity: bool,
-    /// Whether to leave out the volume with the sources of mirrors. Adding it restarts the brokers,
-    /// so pods from an older operator get it only with their next image change.
+    /// Whether to leave out the volume with the sources of mirrors. Adding the volume restarts the
+    /// brokers. So pods that an older operator has created get it only when their image next
+    /// changes.
     pub(super) omits_mirror_sources: bool,
     /// `None` without `spec.security`, and until the brokers can take its first step.
     pub(super) security: Option<PodSecurity>,

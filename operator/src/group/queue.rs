@@ -171,9 +171,9 @@ fn check_conflict(
         other.spec.queue.is_some()
             && other.cluster() == group.cluster()
             && other.status.as_ref().is_some_and(|it| it.group_name == name)
-            // Count only a resource in this resource's namespace or in the queue's namespace.
-            // Without this condition, a resource in an unrelated namespace could block the queue by
-            // naming it in its status.
+            // Only resources in two namespaces can conflict: that of `group`, and that of the
+            // queue. Otherwise a resource in an unrelated namespace could block the queue by naming
+            // it in its status.
             && [group.namespace(), Some(target.namespace.clone())].contains(&other.namespace())
             && rank(other) < rank(group)
     });

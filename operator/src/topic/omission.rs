@@ -57,9 +57,9 @@ pub(super) async fn check(
     Ok((!problems.is_empty()).then(|| skipped(stalled)))
 }
 
-/// Describes the records that resetting `setting` to its default would delete. Fields that the spec
-/// sets may delete records on purpose, and must not count. So this compares `after` with a copy of
-/// `after` in which `setting` keeps its current value.
+/// Describes the records that resetting `setting` to its default would delete. Records that the
+/// spec's other fields delete must not count, because that is intended. So this compares `after`
+/// with a copy of `after` in which `setting` keeps its current value.
 fn describe_deletion(
     setting: &Setting,
     before: &v1::TopicConfig,

@@ -62,7 +62,7 @@ pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
 
 /// Maximum number of bytes that are decompressed into one buffer to read the records' timestamps.
 ///
-/// A lookup by time reads the timestamps, and decompresses a larger batch as a stream instead. The
-/// timestamps are also read if a producer has left the batch's maximum timestamp unset. Such
-/// producers limit their batches to 1 MB by default, which is far below this limit.
+/// The timestamps are read in two cases. The first is a lookup by time, which streams a larger
+/// batch instead of buffering it. The second is a batch whose producer has left the maximum
+/// timestamp unset. Such producers limit their batches to 1 MB by default, far below this limit.
 pub(crate) const TIMESTAMP_SCAN_BYTES_MAX: usize = 16 * 1024 * 1024;

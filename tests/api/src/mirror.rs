@@ -14,8 +14,8 @@ use tonic::transport::Channel;
 use crate::cluster::has_finding;
 use crate::{Harness, earliest, offset, record};
 
-/// The mirror timers for these tests. A planned promotion needs the copy to catch up within the
-/// quiet period, so that period must be long enough for a busy machine.
+/// The mirror timers for these tests. A planned promotion needs the copy to catch up within
+/// `quiet_ms`, so that time must be long enough for a busy machine.
 pub(crate) fn short_timers() -> Timers {
     Timers {
         checkpoint_interval_ms: 500,

@@ -114,9 +114,9 @@ impl Execution<'_> {
         command.env("PATH", &self.path);
     }
 
-    /// Builds a test program, and returns a command that starts it directly. `cargo test` is not
-    /// used, because it would run the targets of that name in all selected packages. Selecting only
-    /// one package is no solution, because cargo would then resolve other features.
+    /// Builds a test program, and returns a command that starts it directly. `cargo test` would not
+    /// do: it would run the programs of that name in all selected packages, and with only one
+    /// package selected, cargo would resolve different features.
     fn build_tests(&self, tests: &Tests) -> Result<Command> {
         let manifest = &self.checkout.package(tests.package)?.manifest_path;
         let messages = output(&mut self.command(&tests.build()))?;

@@ -1,6 +1,6 @@
-//! Checks that the SDK stays compatible with its releases (ADR 44). The frozen compatibility tests
-//! must be unchanged, and every public type that they do not name must be able to gain fields or
-//! variants.
+//! Checks that the SDK stays compatible with its releases (ADR 44). Each release has frozen
+//! compatibility tests, which must be unchanged. Any public type that those tests do not name must
+//! be able to gain fields or variants.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -36,13 +36,17 @@ final class QueueLoad {
   }
 
   void create() throws Exception {
-    // With Kafka's default interval, workers that join together would wait for their next heartbeat.
+    // Set the assignment interval to 0. With Kafka's default, workers that join together would get
+    // their partitions only at their next heartbeat.
     configure(
         new ConfigResource(ConfigResource.Type.GROUP, load.topic()),
         Map.of("share.auto.offset.reset", "earliest", "share.assignment.interval.ms", "0"));
   }
 
-  /** Sets whether Apache Kafka syncs acknowledgements. Its first share consumer creates this topic. */
+  /**
+   * Sets whether Apache Kafka syncs acknowledgements. Kafka stores them in the topic configured
+   * here, which exists only after a share consumer has run.
+   */
   void setSync() throws Exception {
     configure(
         new ConfigResource(ConfigResource.Type.TOPIC, "__share_group_state"),

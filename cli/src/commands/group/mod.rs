@@ -106,8 +106,8 @@ fn queue_failure(subcommand: &str, name: &str, session: &Session) -> Failure {
 
 fn queue_command(subcommand: &str, name: &str, session: &Session) -> String {
     let name = shell_word(name);
-    // Use a placeholder for a name with a backtick. It would end the quoted command early, and the
-    // connection flags would be inserted inside the name.
+    // Use a placeholder for a name that has a backtick. That backtick would end the quoted command
+    // early, and the connection flags would be inserted inside the name.
     let name = if name.contains('`') { "QUEUE" } else { &name };
     session.with_connection_flags(&format!("`headwater queue {subcommand} {name}`"))
 }

@@ -47,8 +47,8 @@ pub(super) async fn run(
     apply(admin, "remove the rules", changes).await?;
     session.ui.note(format!("rules of {principal} removed"));
     for rule in rules.iter().filter(|it| !it.deny) {
-        // Check whether other rules still grant the access, but ignore errors. The call fails if
-        // the caller has just revoked its own permission, or if the prefix is empty.
+        // Check whether other rules still grant the access. Ignore a failure of this check, which
+        // is expected if the caller has just revoked its own permission, or if the prefix is empty.
         let action = main_action(rule);
         let name = qualified_name(rule);
         if let Ok(remaining) = admin
@@ -67,9 +67,9 @@ pub(super) async fn run(
     Ok(())
 }
 
-/// Returns the stored rules to remove. A role is stored as one rule per action, and the roles share
-/// the actions in [`VIEW`]. So revoking the produce role keeps those rules if the user can still
-/// consume, and vice versa.
+/// Returns the stored rules to remove. A role is stored as one rule per action, and all roles
+/// include the actions in [`VIEW`]. So revoking the produce role keeps the rules for `VIEW` if the
+/// user can still consume, and vice versa.
 fn select<'a>(stored: &'a [Rule], revoked: &Rule, default_namespace: &str) -> Vec<&'a Rule> {
     let target = |rule: &Rule| {
         let it = in_kafka_spelling(rule, default_namespace);

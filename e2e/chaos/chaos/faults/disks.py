@@ -33,9 +33,9 @@ def power_one_kill_others(episode: Episode) -> None:
 def power_all(episode: Episode) -> None:
     """All brokers lose power.
 
-    Durability `replicated` makes no promise for the records of the last sync interval, so those
-    topics get none in that time. All their earlier records must survive. The brokers cannot know
-    that no record is lost, so they leave a gap in the offsets.
+    With durability `replicated`, the records of the last sync interval may be lost. So the
+    producers of those topics pause for that long before the cut, and all records must survive. The
+    brokers cannot know that nothing is lost, so they still skip a range of offsets (a gap).
     """
     episode.workload.allow_gap("replicated")
     with episode.workload.paused("replicated"):

@@ -23,7 +23,7 @@ public final class SavepointJob {
     private SavepointJob() {}
 
     public static void main(String[] arguments) throws Exception {
-        // Without a group, only the savepoint has the offsets.
+        // The source has no consumer group, so only the savepoint stores its offsets.
         var source = KafkaSource.<String>builder()
                 .setBootstrapServers(arguments[0])
                 .setTopics("input")

@@ -79,9 +79,9 @@ fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
             .as_u64()
             .filter(|end| *end > 0)
     });
-    // While cleanup is paused, the broker still drops local copies of tiered segments. Waiting for
-    // such a drop takes longer than the topics' retention time. So if retention were running, it
-    // would have deleted records by then.
+    // Asserts that retention has deleted nothing. To give retention time to run, first wait until
+    // the broker drops the local copy of a tiered segment. It does that even while cleanup is
+    // paused, and the wait is longer than the topics' retention time.
     let assert_all_kept = |broker: &Broker, local_start: u64| {
         fill(broker);
         wait_for_offset(broker, "local_start_offset", gap_end + local_start);

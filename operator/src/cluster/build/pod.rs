@@ -25,8 +25,8 @@ pub(super) const INTERNAL_VOLUME: &str = "internal";
 /// Name of the volume with the tier's credentials.
 const TIER_CREDENTIALS_VOLUME: &str = "tier-credentials";
 const MIRROR_SOURCES_VOLUME: &str = "mirror-sources";
-/// The default of `mirror.sources_dir`. The operator does not set that key, because a broker of 0.1.0
-/// exits on an unknown one.
+/// The default of `mirror.sources_dir`. The operator relies on this default instead of setting the
+/// key, because a broker of 0.1.0 exits on a key that it does not know.
 const MIRROR_SOURCES_DIR: &str = "/etc/headwater/mirrors";
 pub(in crate::cluster) const BROKER_CONTAINER: &str = "broker";
 /// UID and GID of the image's user.

@@ -88,8 +88,9 @@ async fn a_drained_stream_has_locked_only_the_records_that_it_delivered(mut harn
         }
         let locked = harness.queue("jobs").await.partitions[0].locked;
         assert_eq!(locked as usize, deliveries.len());
-        // The coordinator counts a redelivery when it locks the record. So that count also reveals
-        // a lock that was returned between `drained` and the check above.
+        // Also check the number of redeliveries, which the coordinator raises whenever it locks a
+        // record again. It reveals an extra lock even if that lock was returned before the check
+        // above.
         redeliveries += deliveries.len() as u64;
         let view = broker.queue_view(&Principal::local(), &key).await.unwrap();
         let status = view.partitions[0].queue.as_ref().unwrap();

@@ -15,14 +15,15 @@ import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * A share consumer as a worker of e2e/tests/kafka/jobs.rs, whose history.rs describes the output.
+ * A share consumer that serves as a worker in e2e/tests/kafka/jobs.rs. e2e/src/job_history.rs
+ * describes its output.
  *
  * <p>Arguments: BOOTSTRAP TOPIC GROUP NAME.
  */
 public final class QueueWorker {
     private static final int POLL_RECORDS = 50;
 
-    /** Lets most kills find a worker with jobs that it has not acknowledged. */
+    /** The time spent on jobs, so that most kills hit a worker that holds unacknowledged jobs. */
     private static final long WORK_MS = 50;
 
     /** Keeps a line within the size that a pipe writes atomically. */
