@@ -37,9 +37,9 @@ struct Job {
 struct Worker {
     started_at: u64,
     last_line: u64,
-    /// With a prefetch of N, a worker requests a job only after it has begun to take the Nth job
-    /// before it. For each of the worker's next jobs, this holds the line number of that earlier
-    /// event. Empty if the prefetch is unbounded.
+    /// With a prefetch of N, a worker requests job number J + N only once it begins to take job
+    /// number J. For each of the worker's next jobs, this holds the history's line at which the job
+    /// can first have been requested. Empty if the prefetch is unbounded.
     requested_after: VecDeque<u64>,
     confirmed: usize,
 }

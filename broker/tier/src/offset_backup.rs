@@ -31,9 +31,9 @@ pub type GroupListings = BTreeMap<u32, Vec<GroupOffsets>>;
 
 /// Backs up the offsets of one broker's coordinators.
 ///
-/// In each round, the caller lists the coordinators' groups and calls [`OffsetBackups::select`]. If
-/// any listing remains, it reads the log ends. Then it calls [`OffsetBackups::write`]. The broker
-/// must hold its lease.
+/// In each round, the caller lists the coordinators' groups, and [`OffsetBackups::select`] drops the
+/// coordinators that need no new backup. If any are left, the caller reads the log ends and calls
+/// [`OffsetBackups::write`]. It must hold the broker's lease from the quorum meanwhile.
 #[derive(Default)]
 pub struct OffsetBackups {
     /// The last backup that was written for each coordinator. A backup also lists the offset at

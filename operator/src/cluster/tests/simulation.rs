@@ -98,10 +98,9 @@ fn is_only_fault(world: &World, pod: &str) -> bool {
     is_known && world.quorum.image.brokers().all(is_sound)
 }
 
-/// Deletes the claims that the finding `UNUSED_CLAIM` lists, as its remedy says. The finding may
-/// list only claims of brokers that never joined, because the operator cannot inspect such a volume
-/// while its broker is down. The claims of former members must have been deleted by the operator
-/// itself.
+/// Deletes the claims that the finding `UNUSED_CLAIM` lists, as its remedy says. Checks that each
+/// belongs to a broker that never joined, because the operator deletes the claims of former members
+/// by itself.
 fn delete_reported_claims(world: &mut World) {
     let quorum = world.quorum.members();
     for claim in world.reported_claims() {

@@ -43,8 +43,8 @@ impl Simulation {
     pub(super) fn draw_queue_faults(&mut self) {
         let faults = QueueFault::value_variants().iter().copied();
         self.queues.enabled_faults = faults.filter(|_| self.rng.per_mille(600)).collect();
-        // The operator starts to provoke an unclean election only while all brokers are healthy,
-        // and frequent crashes would prevent that. So crash no coordinator in half of the runs.
+        // The simulated administrator provokes an unclean election only while all brokers are
+        // healthy. Frequent crashes of coordinators would prevent that, so half of the runs have none.
         if self.scenario.is_healthy || self.rng.below(2) == 0 {
             self.queues.next_crash_ms = u64::MAX;
         }

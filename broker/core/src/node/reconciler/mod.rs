@@ -249,10 +249,11 @@ impl Reconciler {
         }
     }
 
-    /// If a topic's read-only state has changed, sends the new state to its replicas, so that a new
-    /// leader does not append under the old state. The message carries a whole replica
-    /// configuration. It keeps the minimum ISR size from `before`, because a lower minimum must
-    /// apply only after the new roles.
+    /// If a topic's read-only state has changed, sends the new state to its replicas. This precedes
+    /// their new roles, so that a new leader does not append under the old state.
+    ///
+    /// The message carries a whole replica configuration, but keeps the old minimum ISR size. A
+    /// lower minimum could otherwise commit records under the old roles.
     fn configure_read_only(&self, host: &mut impl ReplicaHost, before: &Image, topic: TopicId) {
         if let Some((old, new)) = before.topic_by_id(topic).zip(self.image.topic_by_id(topic))
             && ReadOnly::of(old) != ReadOnly::of(new)

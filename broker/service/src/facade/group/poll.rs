@@ -345,9 +345,9 @@ impl Poller<'_> {
         self.broker
             .charge(self.principal, QuotaKind::ConsumeBytes, bytes);
         self.broker.observe_sent(self.principal, bytes);
-        // Add the decoded records to the fetch metrics here, on delivery. Their leader has not
-        // counted them, because the poll may discard some. Stored batches are always delivered, so
-        // the leader has already counted those.
+        // A poll returns either stored batches or decoded records. The partition's leader counts
+        // stored batches in the fetch metrics. It does not count decoded records, because the poll
+        // may discard some, so count the delivered ones here.
         if decoded_count > 0 {
             let metrics = &self.broker.metrics;
             metrics.observe_fetch(decoded_count as u64, partitions.len() as u64, bytes);

@@ -14,7 +14,7 @@ use super::*;
 const LIMIT_MIB: u64 = 512;
 const PARTITIONS: i32 = 400;
 const LARGE_GROUP: &str = "shop.large";
-/// Some loads never end by themselves. Such a load is stopped after `HOLD` times its scale.
+/// Some loads never end by themselves. They are stopped after a multiple of this time.
 const HOLD: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
