@@ -166,7 +166,7 @@ async fn three_brokers_replicate_more_partitions_than_they_have_open_files() {
     };
     let (mut brokers, _secret) = start_cluster(vec![options; 3]);
     brokers[0].run(&format!(
-        "topic create wide --partitions {PARTITIONS} --replicas 3"
+        "topic create wide --partitions {PARTITIONS} --replication-factor 3"
     ));
     let client = brokers[0].client().await;
     let mut history = write_to_all(&client, "wide", PARTITIONS, 0).await;
