@@ -54,7 +54,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         .await
         .map_err(|error| Failure::new("cannot release the objects").why(format!("{error:#}")))?;
     session.ui.note(format!(
-        "cluster {holder} no longer holds the objects of cluster {cluster}; deletion resumes within a minute"
+        "cluster {holder} no longer holds the objects of cluster {cluster}; if that cluster runs, it deletes them again within a minute"
     ));
     Ok(())
 }
