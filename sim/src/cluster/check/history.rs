@@ -297,6 +297,13 @@ impl History {
             let highest = self.acknowledged_sequences.entry(producer.id).or_default();
             *highest = producer.base_sequence.max(*highest);
         }
+        // Replicas that are cut off together still acknowledge batches during their lease's grace
+        // period. After an election with loss, the new leader lacks those batches too.
+        if let Some(producer) = request.batch.header().producer
+            && epoch < self.loss_epoch
+        {
+            self.producers_since_loss.remove(&producer.id);
+        }
         if request.acks == Acks::All && self.covers(epoch) && !self.is_unknown_at(offset) {
             let (id, committed) = (request.id, self.offsets.get(&request.id));
             assert_eq!(
