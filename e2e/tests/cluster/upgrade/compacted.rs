@@ -42,7 +42,7 @@ fn an_old_topic_keeps_every_record_until_the_cluster_is_upgraded() {
     broker.restart();
 
     // Retention takes a second here, in which compaction checks the partitions ten times.
-    broker.run("topic create timer --retention 1s --segment-bytes 64KiB");
+    broker.run("topic create timer --retention-bytes 64KiB --segment-bytes 64KiB");
     let filling = scratch.path().join("filling.txt");
     fs::write(&filling, "x".repeat(40 << 10)).unwrap();
     for _ in 0..3 {
