@@ -3,7 +3,7 @@
 mod long;
 mod virtual_machine;
 
-use std::io::{ErrorKind, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -208,6 +208,49 @@ fn a_reader_is_served_behind_many_stalled_ones() {
     let elapsed = site.read_five_times();
     eprintln!("behind 200 stalled readers, another took {elapsed:.1?}");
     assert!(elapsed < Duration::from_secs(30));
+}
+
+/// Reads one response at 64 KB/s, and returns its size.
+fn read_slowly(reader: &mut Kafka) -> std::io::Result<usize> {
+    let mut length = [0; 4];
+    reader.0.read_exact(&mut length)?;
+    let mut response = vec![0; u32::from_be_bytes(length) as usize];
+    let mut due = Instant::now();
+    for chunk in response.chunks_mut(6_400) {
+        reader.0.read_exact(chunk)?;
+        due += Duration::from_millis(100);
+        std::thread::sleep(due.saturating_duration_since(Instant::now()));
+    }
+    Ok(response.len())
+}
+
+/// The broker's memory holds about 30 responses, and each takes 16 seconds to read. So some readers
+/// wait for memory for longer than a stalled reader may hold it.
+#[test]
+fn slow_readers_get_their_responses_while_others_wait_for_memory() {
+    let settings = [
+        "memory.limit_bytes=128MiB",
+        "limits.partitions_max=100",
+        "limits.connections_max=300",
+    ];
+    let site = Site::start(Vec::new(), &settings, 1_000_000);
+    let start = Instant::now();
+    let read = || {
+        let mut reader = site.connect();
+        WAIT.until_blocking("a fetch returns records", || {
+            reader.send(FETCH_VERSION, &fetch("full")).unwrap();
+            read_slowly(&mut reader).expect("the reader stays connected") > 1_000_000
+        });
+        start.elapsed()
+    };
+    let slowest = std::thread::scope(|threads| {
+        let readers = Vec::from_iter((0..45).map(|_| threads.spawn(read)));
+        let finding = site.finding("READERS_STALLED");
+        assert!(finding.contains("slow clients"), "{finding}");
+        readers.into_iter().map(|it| it.join().unwrap()).max()
+    });
+    let has_waited = slowest > Some(Duration::from_secs(25));
+    assert!(has_waited, "the memory sufficed for all: {slowest:?}");
 }
 
 #[test]

@@ -217,14 +217,25 @@ pub const VALIDATIONS_MAX: usize = 4;
 /// largest is 128 MiB.
 pub const VALIDATE_WINDOW_DIVISOR: u64 = 4;
 
-/// Maximum time that a response may stay unread while others wait for its memory. A healthy reader
-/// consumes the largest response in a second.
+/// Maximum time that a response may stay unread while others wait for its memory. Time in which its
+/// client reads at [`READER_BYTES_PER_SECOND_MIN`] or faster does not count.
 pub const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// A client that reads more slowly than this could hold memory at almost no cost to itself.
+pub const READER_BYTES_PER_SECOND_MIN: u32 = 16 << 10;
+/// Maximum age of a response while others wait for its memory, even if its client reads. Progress
+/// is known only for a whole connection, so it may be that of another HTTP/2 stream. By default,
+/// Kafka's clients have given up by then: Java's after 30 s, and librdkafka after 60 s.
+pub const RESPONSE_AGE_MAX: Duration = Duration::from_secs(60);
 /// Stalled readers may also be among the requests that wait for memory, and each would hold it for
 /// another [`UNREAD_RESPONSE_TIMEOUT`]. So once a request has waited this long, it also disconnects
-/// readers whose sockets have taken no data for [`BLOCKED_WRITE_TIMEOUT`].
+/// readers that have not begun to read, and whose sockets are blocked for [`BLOCKED_WRITE_TIMEOUT`].
 pub const LONG_MEMORY_WAIT: Duration = Duration::from_secs(5);
-pub const BLOCKED_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
+/// A client's kernel accepts further data only after the client has read about 64 KiB, which takes
+/// two seconds at 32 KB/s.
+pub const BLOCKED_WRITE_TIMEOUT: Duration = Duration::from_millis(2_500);
+/// A client has begun to read a response once its transfer has taken this long. A shorter wait for
+/// the socket can also end without a read, when a delayed acknowledgement arrives.
+pub const READING_TIME_MIN: Duration = Duration::from_millis(500);
 /// Interval at which a request that waits for memory looks for responses that have stayed unread
 /// too long.
 pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);

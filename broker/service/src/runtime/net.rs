@@ -7,6 +7,7 @@ mod connection;
 mod frames;
 mod listeners;
 mod open;
+mod progress;
 mod readers;
 mod socket;
 mod transport;

@@ -206,9 +206,9 @@ impl Pool {
     }
 }
 
-/// Closes the connection whose response has been unread longest, if that response has exceeded the
-/// timeout. After a long wait, a blocked socket suffices. It spares tenants that use less memory than
-/// the tenant `waiting`.
+/// Closes the connection with the oldest overdue response. After a long wait, it also closes one
+/// whose client has not begun to read. It spares tenants that use less memory than the tenant
+/// `waiting`.
 fn disconnect_stalled(state: &mut State, waiting: &Tenant, has_waited_long: bool) {
     let now = Instant::now();
     let uses_as_much = |tenant: &Tenant| state.used_by(tenant) >= state.used_by(waiting);
@@ -275,8 +275,8 @@ impl Reservation {
         }
     }
 
-    /// Marks the reservation as waiting for `reader`. If that lasts longer than
-    /// `UNREAD_RESPONSE_TIMEOUT`, a request that waits for memory may close the connection.
+    /// Marks the reservation as waiting for `reader`. If that client makes too little progress,
+    /// a request that waits for memory may close the connection.
     pub(super) fn await_reader(&mut self, reader: &CloseHandle) {
         if self.amount > 0 && self.unread_id.is_none() {
             let unread = &mut self.pool.0.state.lock().unread;

@@ -11,7 +11,7 @@ use std::task::{Context, Poll, ready};
 use futures::FutureExt as _;
 use futures::task::AtomicWaker;
 use headwater_tls::Stream;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
@@ -20,6 +20,7 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
 use super::frames::{FrameGate, HTTP2_PREFACE_BYTES, starts_http2};
+use super::progress::WriteProgress;
 use super::socket::{self, SocketBudget};
 use super::transport::{TlsOffer, Transport};
 use crate::runtime::limits::{
@@ -35,7 +36,7 @@ struct State {
     client: Option<IpAddr>,
     is_closed: AtomicBool,
     is_aborted: AtomicBool,
-    blocked_since: Mutex<Option<Instant>>,
+    write_progress: Mutex<WriteProgress>,
     waker: AtomicWaker,
 }
 
@@ -52,9 +53,8 @@ impl CloseHandle {
         self.0.client
     }
 
-    /// Returns the time since which the socket has taken no data, if a write is waiting for it.
-    pub(crate) fn blocked_since(&self) -> Option<Instant> {
-        *self.0.blocked_since.lock()
+    pub(crate) fn write_progress(&self) -> MutexGuard<'_, WriteProgress> {
+        self.0.write_progress.lock()
     }
 
     /// Closes the connection, and discards the data that the kernel has not sent yet.
@@ -291,15 +291,17 @@ impl Connection {
         result
     }
 
-    /// Records whether a write was large, and whether it was blocked.
+    /// Records whether a write was large, and how far it got.
     fn note_write(&self, written: &Poll<io::Result<usize>>) {
         if let Poll::Ready(Ok(LARGE_WRITE_BYTES..)) = written {
             self.status.has_large_buffers.store(true, Ordering::Relaxed);
         }
-        let mut blocked_since = self.close_handle.0.blocked_since.lock();
-        *blocked_since = written
-            .is_pending()
-            .then(|| blocked_since.unwrap_or_else(Instant::now));
+        let mut progress = self.close_handle.write_progress();
+        match written {
+            Poll::Pending => progress.note_blocked(Instant::now()),
+            Poll::Ready(Ok(bytes)) => progress.note_written(Instant::now(), *bytes),
+            Poll::Ready(Err(_)) => {}
+        }
     }
 
     fn poll_read_unadmitted(
