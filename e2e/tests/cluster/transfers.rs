@@ -4,10 +4,11 @@ use std::process::Command;
 
 use headwater_e2e::{Broker, BrokerOptions, Program, start_cluster};
 use headwater_test_support::s3_server::{Fault, FaultKind, S3Server};
+use headwater_wait::observe;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-use crate::fixture::{WAIT, wait_until_live};
+use crate::fixture::{WAIT, health, wait_until_live};
 use crate::no_loss::{consume, produce};
 
 /// A mock bucket, and the credentials that every such bucket accepts.
@@ -103,6 +104,53 @@ fn a_separate_bucket_gets_plain_writes_with_a_bucket_key() {
 }
 
 #[test]
+#[ignore = "needs two broker processes, and is slow"]
+fn a_missing_transfer_bucket_is_named() {
+    let (tier, transfers) = (Bucket::start(), Bucket::start());
+    let missing = FaultKind::ErrorCode("NoSuchBucket");
+    transfers.server.inject(Fault::every(missing));
+    let (brokers, _secret) = tier.start_cluster(&[
+        format!("tier.url={}", tier.server.url("p")),
+        format!("tier.transfer_url={}", transfers.server.url("typo")),
+    ]);
+    WAIT.until_blocking("health names the missing bucket", || {
+        observe(health(&brokers[0]), |it| {
+            it.contains("/typo") && it.contains("(tier.transfer_url), does not exist")
+        })
+    });
+    let log = brokers[0].log() + &brokers[1].log();
+    assert!(
+        log.contains("cannot list or delete transfer objects"),
+        "{log}"
+    );
+    assert!(!log.contains("segments stay"), "{log}");
+}
+
+/// Returns the report of `tier check`.
+fn check(bucket: &Bucket, url: &str) -> String {
+    let credentials = bucket.credentials.path().to_str().unwrap();
+    let arguments = ["tier", "check", url, "--credentials-dir", credentials];
+    let output = Command::new(Program::Cli.path())
+        .args(arguments)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+#[ignore = "needs the full build, and writes 160 MiB"]
+fn tier_check_tells_suspended_versioning_from_versioning() {
+    let bucket = Bucket::start();
+    let server = &bucket.server;
+    server.add_response_header("DELETE", "x-amz-delete-marker", "true");
+    server.add_response_header("DELETE", "x-amz-version-id", "null");
+    let report = check(&bucket, &server.url("p"));
+    assert!(report.contains("versioning is suspended"), "{report}");
+    assert!(!report.contains("has versioning"), "{report}");
+}
+
+#[test]
 #[ignore = "needs the full build, and writes 160 MiB"]
 fn tier_check_warns_of_the_costly_settings_of_s3() {
     let bucket = Bucket::start();
@@ -110,14 +158,7 @@ fn tier_check_warns_of_the_costly_settings_of_s3() {
     server.add_response_header("DELETE", "x-amz-delete-marker", "true");
     server.add_response_header("PUT", "x-amz-server-side-encryption", "aws:kms");
     let url = format!("{}&storage_class=STANDARD_IA", server.url("p"));
-    let credentials = bucket.credentials.path().to_str().unwrap();
-    let arguments = ["tier", "check", &url, "--credentials-dir", credentials];
-    let output = Command::new(Program::Cli.path())
-        .args(arguments)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{output:?}");
-    let report = String::from_utf8(output.stdout).unwrap();
+    let report = check(&bucket, &url);
     for part in ["has versioning", "at least 30 days", "without a Bucket Key"] {
         assert!(report.contains(part), "{part}: {report}");
     }

@@ -1,7 +1,7 @@
 //! Advertised addresses: those that clients cannot reach, and one that is read from a file.
 
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use tokio::io::AsyncReadExt as _;
 
@@ -84,16 +84,53 @@ pub(super) fn reachable_host_and_port(text: &str) -> Result<String, String> {
     Ok(address)
 }
 
-/// Whether the host of `host:port` is a wildcard, or a multicast or broadcast address.
+/// Whether the host of `host:port` is a wildcard, a multicast or broadcast address, or neither an
+/// address nor a name. An unexpanded placeholder such as `${HOST_IP}` is the last kind.
 fn is_unreachable(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or("", |(host, _)| host);
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    match host.parse().map(|ip: IpAddr| ip.to_canonical()) {
-        Ok(IpAddr::V4(ip)) => ip.is_unspecified() || ip.is_multicast() || ip.is_broadcast(),
-        Ok(IpAddr::V6(ip)) => ip.is_unspecified() || ip.is_multicast(),
-        // Resolvers read `0` as 0.0.0.0.
-        Err(_) => matches!(host, "" | "0") || host.contains('*'),
+    if let Some(bracketed) = host.strip_prefix('[') {
+        // `%` starts the zone of a link-local address.
+        let ip = bracketed.split(['%', ']']).next().unwrap_or_default();
+        return !ip.parse().is_ok_and(names_one_machine);
     }
+    let labels = Vec::from_iter(host.strip_suffix('.').unwrap_or(host).split('.'));
+    let numbers: Option<Vec<u32>> = labels.iter().map(|it| parse_number(it)).collect();
+    // Docker names a container's host by 12 hexadecimal digits, which may all be decimal. Such a
+    // number exceeds 32 bits, and so counts as a name.
+    if let Some(numbers) = numbers {
+        return !join_ipv4(&numbers).is_some_and(|ip| names_one_machine(ip.into()));
+    }
+    let is_legal = |it: char| it.is_alphanumeric() || matches!(it, '-' | '_');
+    labels
+        .iter()
+        .any(|it| it.is_empty() || !it.chars().all(is_legal))
+}
+
+fn names_one_machine(ip: IpAddr) -> bool {
+    let ip = ip.to_canonical();
+    !ip.is_unspecified() && !ip.is_multicast() && ip != Ipv4Addr::BROADCAST
+}
+
+/// Parses a part of an IPv4 address. Resolvers also accept hexadecimal parts.
+fn parse_number(label: &str) -> Option<u32> {
+    match label.strip_prefix("0x") {
+        Some(digits) => u32::from_str_radix(digits, 16).ok(),
+        None => label.parse().ok(),
+    }
+}
+
+/// Resolvers accept fewer than four parts: the last one fills the remaining bytes, so `127.1` is
+/// 127.0.0.1, and `0.0` is 0.0.0.0.
+fn join_ipv4(numbers: &[u32]) -> Option<Ipv4Addr> {
+    let (last, leading) = numbers.split_last().filter(|_| numbers.len() <= 4)?;
+    let mut octets = last.to_be_bytes();
+    for (octet, number) in octets.iter_mut().zip(leading) {
+        if *octet != 0 {
+            return None;
+        }
+        *octet = u8::try_from(*number).ok()?;
+    }
+    Some(octets.into())
 }
 
 #[cfg(test)]
@@ -104,10 +141,29 @@ mod tests {
     fn only_an_address_that_names_no_machine_is_unreachable() {
         let wildcards = ["0.0.0.0", "[::]", "[::ffff:0.0.0.0]", "0", "*", "[]"];
         let groups = ["224.0.0.1", "[ff02::1]", "255.255.255.255"];
-        for host in wildcards.into_iter().chain(groups) {
+        let numbers = ["0.0", "0.0.0", "00", "0x0", "10.0.0.256", "1.2.3.4.5"];
+        let placeholders = [
+            "${HOST_IP}",
+            "<your-ip>",
+            "$(hostname)",
+            "[your-ip]",
+            "{{host}}",
+            "%HOST%",
+            ".svc",
+            "a..svc",
+        ];
+        for host in [&wildcards[..], &groups, &numbers, &placeholders].concat() {
             assert!(is_unreachable(&format!("{host}:9092")), "{host}");
         }
-        for host in ["127.0.0.1", "[::1]", "10.0.0.0", "localhost", "my_broker"] {
+        let addresses = ["127.0.0.1", "127.1", "[::1]", "[fe80::1%eth0]", "10.0.0.0"];
+        let names = [
+            "localhost",
+            "my_broker",
+            "b-0.svc.",
+            "1.example",
+            "123456789012",
+        ];
+        for host in addresses.into_iter().chain(names) {
             assert!(!is_unreachable(&format!("{host}:9092")), "{host}");
         }
     }

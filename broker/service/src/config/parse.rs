@@ -463,6 +463,10 @@ fn tier_size(reader: &Reader<'_>, auto: TierSize) -> Result<TierSize, ConfigErro
 fn tier(reader: &Reader<'_>, size: TierSize) -> Result<Option<Tier>, ConfigError> {
     let unless_none = |text: &str| Ok((text != "none").then(|| text.to_owned()));
     let Some(url) = reader.text("tier.url", unless_none)? else {
+        reader.text("tier.transfer_url", |text| match text {
+            "none" => Ok(()),
+            _ => Err("needs a tier; set tier.url too, or remove this setting".to_owned()),
+        })?;
         return Ok(None);
     };
     reader.text("tier.url", |url| {

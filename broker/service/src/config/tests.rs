@@ -586,6 +586,14 @@ fn every_key_changes_the_settings() {
 }
 
 #[test]
+fn a_transfer_url_needs_a_tier() {
+    for url in ["garbage", "s3://transfers/p"] {
+        let error = load(&layers("", &[], &[("tier.transfer_url", url)])).unwrap_err();
+        assert!(error.to_string().contains("set tier.url too"), "{error}");
+    }
+}
+
+#[test]
 fn disk_watermarks_scale_with_the_disk_unless_they_are_set() {
     let check = |yaml: &str, disk_mib: u64, expected: (u64, u64)| {
         let limits = from_yaml(yaml).disk_guard.limits(disk_mib << 20);

@@ -83,15 +83,14 @@ impl BrokerTier {
         let state = Arc::new(TierState::default());
         let store: Arc<dyn Store> = Arc::new(MonitoredStore::new(
             store,
-            state.clone(),
+            Some(state.clone()),
             TIER_SILENCE_TOLERATED,
         ));
         let transfer_store: Arc<dyn Store> = match &settings.transfer_url {
             None => store.clone(),
-            // Its failures say nothing about the tier's health, so they go to a state of their own.
             Some(url) => Arc::new(MonitoredStore::new(
                 store::open(url, credentials, data_dir, &options, metrics)?,
-                Arc::default(),
+                None,
                 TIER_SILENCE_TOLERATED,
             )),
         };
@@ -136,6 +135,14 @@ impl BrokerTier {
             "tiered storage is enabled"
         );
         Ok(Arc::new(tier))
+    }
+
+    /// Names the store of the transfer objects, without secrets, and the setting that selects it.
+    pub(crate) fn transfer_location(&self) -> String {
+        match &self.settings.transfer_url {
+            Some(url) => format!("{} (tier.transfer_url)", store::redacted(url)),
+            None => format!("{} (tier.url)", self.url),
+        }
     }
 
     /// Probes the store for the capabilities that the tier needs.

@@ -28,14 +28,15 @@ pub(super) struct MonitoredStore {
 
 #[derive(Clone)]
 struct Monitor {
-    state: Arc<TierState>,
+    /// `None` for a store whose results say nothing about the tier's health.
+    state: Option<Arc<TierState>>,
     silence_tolerated: Duration,
 }
 
 impl MonitoredStore {
     pub(super) fn new(
         store: Arc<dyn Store>,
-        state: Arc<TierState>,
+        state: Option<Arc<TierState>>,
         silence_tolerated: Duration,
     ) -> MonitoredStore {
         let monitor = Monitor {
@@ -61,8 +62,10 @@ impl Monitor {
         call: Call<'_, T>,
     ) -> Result<T, StoreError> {
         let result = self.call(kind, key, call).await;
-        if result.is_ok() {
-            self.state.record_success(kind, wall_ms());
+        if result.is_ok()
+            && let Some(state) = &self.state
+        {
+            state.record_success(kind, wall_ms());
         }
         result
     }
@@ -77,6 +80,9 @@ impl Monitor {
         key: &str,
         mut call: Call<'_, T>,
     ) -> Result<T, StoreError> {
+        let Some(state) = &self.state else {
+            return call.await;
+        };
         let started_ms = wall_ms();
         let result = match timeout(self.silence_tolerated, &mut call).await {
             Ok(Ok(prompt)) => return Ok(prompt),
@@ -89,7 +95,7 @@ impl Monitor {
                     "write"
                 };
                 let error = StoreError::new(StoreErrorKind::Unavailable, action, key, detail);
-                self.state.record_failure(kind, &error, started_ms);
+                state.record_failure(kind, &error, started_ms);
                 call.await
             }
         };
@@ -100,9 +106,9 @@ impl Monitor {
                     StoreErrorKind::NotFound | StoreErrorKind::Exists
                 ) =>
             {
-                self.state.record_failure(kind, error, wall_ms());
+                state.record_failure(kind, error, wall_ms());
             }
-            _ => self.state.record_success(kind, wall_ms()),
+            _ => state.record_success(kind, wall_ms()),
         }
         result
     }
@@ -206,8 +212,9 @@ mod tests {
 
     #[tokio::test]
     async fn a_silent_request_is_failing_until_its_response_arrives() {
+        let state = Arc::new(TierState::default());
         let monitor = Monitor {
-            state: Arc::default(),
+            state: Some(state.clone()),
             silence_tolerated: Duration::ZERO,
         };
         let (respond, response) = tokio::sync::oneshot::channel();
@@ -218,12 +225,11 @@ mod tests {
         );
         let store = async {
             let wait = headwater_wait::Wait::seconds(60);
-            wait.until("the failure", async || monitor.state.is_failing())
-                .await;
+            wait.until("the failure", async || state.is_failing()).await;
             respond.send(Ok(())).unwrap();
         };
         tokio::join!(call, store).0.unwrap();
-        assert!(!monitor.state.is_failing());
+        assert!(!state.is_failing());
     }
 
     #[tokio::test]
@@ -234,7 +240,7 @@ mod tests {
         let disk = headwater_log::OsDisk::open_shared(dir.path()).unwrap();
         let host = Arc::new(InlineHost::new(|_| Some(0)));
         let store = FsStore::open(Arc::new(disk), host, uuid::Uuid::new_v4());
-        let store = MonitoredStore::new(Arc::new(store), state.clone(), Duration::MAX);
+        let store = MonitoredStore::new(Arc::new(store), Some(state.clone()), Duration::MAX);
         assert!(store.read("a/b", 0..1).await.is_err());
         assert!(
             !failing(&state),

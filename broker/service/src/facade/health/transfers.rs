@@ -1,6 +1,7 @@
 //! Health findings about problems with replication through the bucket.
 
 use headwater_core::node::transfer::{Failure, Step, uses_bucket};
+use headwater_tier::StoreErrorKind;
 
 use crate::facade::Broker;
 use crate::runtime::findings::{Finding, FindingReason};
@@ -13,16 +14,25 @@ impl Broker {
     }
 
     fn sweep_finding(&self) -> Option<Finding> {
-        let error = self.transfers.as_ref()?.sweep_error()?;
-        let finding = Finding::new(
-            FindingReason::TierUnavailable,
-            format!("broker {}", self.identity.broker_id),
-            format!("transfer objects cannot be deleted, and accumulate in the bucket: {error}"),
-        );
-        Some(finding.with_remedy(
-            "check the store, its retention policy, and the permissions to list and delete. If \
-             listings time out, set tier.transfer_url to a bucket without versioning. Or set the topics' replication transport to direct",
-        ))
+        let transfers = self.transfers.as_ref()?;
+        let error = transfers.sweep_error()?;
+        let location = transfers.location();
+        let (message, remedy) = match error.kind {
+            StoreErrorKind::NoStore => (
+                format!("the bucket for transfer objects, {location}, does not exist: {error}"),
+                "create the bucket, or correct that setting on every broker",
+            ),
+            _ => (
+                format!(
+                    "transfer objects in {location} cannot be listed or deleted, so any that were written remain: {error}"
+                ),
+                "check that URL, the store, its retention policy, and the permissions to list and delete. If \
+                 listings time out, set tier.transfer_url to a bucket without versioning. Or set the topics' replication transport to direct",
+            ),
+        };
+        let subject = format!("broker {}", self.identity.broker_id);
+        let finding = Finding::new(FindingReason::TierUnavailable, subject, message);
+        Some(finding.with_remedy(remedy))
     }
 
     fn bypass_findings(&self) -> Vec<Finding> {
@@ -57,10 +67,15 @@ impl Broker {
         if image.broker(own_id).is_some_and(|it| it.rack.is_empty()) {
             return lacks("rack", "set rack to the broker's zone");
         }
+        let location = transfers.location();
         let describe = |Failure { step, error }| match step {
-            Step::Upload => format!("uploads of transfer objects keep failing: {error}"),
+            Step::Upload => format!(
+                "uploads of transfer objects keep failing: {error}; the store is {location}"
+            ),
             Step::Download(follower) => {
-                format!("downloads by broker {follower} keep failing: {error}")
+                format!(
+                    "downloads by broker {follower} keep failing: {error}; the store is {location}"
+                )
             }
         };
         let failures = transfers.packer.failures(self.clock.now().monotonic_ms);

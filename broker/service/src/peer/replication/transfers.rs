@@ -167,7 +167,7 @@ impl Transfers {
         loop {
             self.wait_for_next_sweep().await;
             let deleted = store.delete_expired(&self.packer).await;
-            record(&self.deletion_error, deleted);
+            self.record(&self.deletion_error, deleted);
         }
     }
 
@@ -179,7 +179,7 @@ impl Transfers {
             if let Some(sweep) = schedule.poll(&self.packer, &(self.parts.image)()) {
                 let swept = self.parts.tier.transfers.sweep(&sweep).await;
                 schedule.on_swept(swept.is_ok());
-                record(&self.orphan_error, swept);
+                self.record(&self.orphan_error, swept);
             }
         }
     }
@@ -198,18 +198,26 @@ impl Transfers {
             && !self.parts.tier.state.has_lost_ownership()
     }
 
-    /// Returns the reason why transfer objects accumulate, if a topic replicates through the bucket.
+    /// Stores the result of a sweep, and logs the first of consecutive failures.
+    fn record(&self, last_error: &Mutex<Option<StoreError>>, result: Result<(), StoreError>) {
+        let mut last_error = last_error.lock();
+        if let (Err(error), None) = (&result, &*last_error) {
+            let store = self.location();
+            tracing::warn!(store, %error, "cannot list or delete transfer objects");
+        }
+        *last_error = result.err();
+    }
+
+    /// Names the store, and the setting that selects it.
+    pub(crate) fn location(&self) -> String {
+        self.parts.tier.transfer_location()
+    }
+
+    /// Returns the error of the last listing or deletion, if a topic replicates through the bucket.
     pub(crate) fn sweep_error(&self) -> Option<StoreError> {
         let is_used = (self.parts.image)().topics().any(uses_bucket);
         let error = self.deletion_error.lock().clone();
         let error = error.or_else(|| self.orphan_error.lock().clone());
         error.filter(|_| is_used && self.may_delete())
     }
-}
-
-fn record(last_error: &Mutex<Option<StoreError>>, result: Result<(), StoreError>) {
-    if let Err(error) = &result {
-        tracing::info!(%error, "cannot delete transfer objects");
-    }
-    *last_error.lock() = result.err();
 }

@@ -19,6 +19,7 @@ const SEPARATE_BUCKET: &str =
 #[derive(Debug, Default)]
 pub(in super::super) struct Billing {
     pub(in super::super) has_versioning: bool,
+    pub(in super::super) has_suspended_versioning: bool,
     pub(in super::super) has_soft_deletion: bool,
     /// Whether S3 encrypts new objects with KMS, and calls it for every request.
     pub(in super::super) lacks_bucket_key: bool,
@@ -34,6 +35,13 @@ impl Billing {
                 "The bucket has versioning, so deleted objects are billed until a lifecycle rule \
                  expires them. {SEPARATE_BUCKET}"
             ));
+        }
+        if self.has_suspended_versioning {
+            warnings.push(
+                "The bucket's versioning is suspended. New objects are deleted at once, but each \
+                 leaves a delete marker, which slows listings until a lifecycle rule expires it."
+                    .to_owned(),
+            );
         }
         if self.has_soft_deletion {
             warnings.push(format!(

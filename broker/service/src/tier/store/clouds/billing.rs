@@ -40,9 +40,13 @@ pub(in super::super) async fn read_billing(
         StoreUrl::S3 { options, .. } => options.storage_class.clone(),
         _ => header("x-ms-access-tier").map(str::to_owned),
     };
+    let has_delete_marker = header("x-amz-delete-marker") == Some("true");
+    // While versioning is suspended, S3 still adds a delete marker, but with the version `null`.
+    let has_suspended_versioning = has_delete_marker && header("x-amz-version-id") == Some("null");
     Ok(Billing {
-        has_versioning: header("x-amz-delete-marker") == Some("true")
+        has_versioning: (has_delete_marker && !has_suspended_versioning)
             || header("x-ms-version-id").is_some(),
+        has_suspended_versioning,
         has_soft_deletion: header("x-ms-delete-type-permanent") == Some("false"),
         lacks_bucket_key: header("x-amz-server-side-encryption") == Some("aws:kms")
             && header("x-amz-server-side-encryption-bucket-key-enabled") != Some("true"),
@@ -109,6 +113,7 @@ async fn read_google(operator: &Operator, resource: &str) -> anyhow::Result<Bill
     let kept_seconds = policy.and_then(|it| it.retention_duration_seconds);
     Ok(Billing {
         has_versioning: bucket.versioning.is_some_and(|it| it.enabled == Some(true)),
+        has_suspended_versioning: false,
         has_soft_deletion: kept_seconds.is_some_and(|it| it != "0"),
         lacks_bucket_key: false,
         storage_class: Some(bucket.storage_class),
