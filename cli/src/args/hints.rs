@@ -5,7 +5,7 @@ use clap::error::{ContextKind, ErrorKind};
 use headwater_settings::shell_word;
 
 use crate::failure::Failure;
-use crate::records::template::from_percent_format;
+use crate::records::percent::from_percent_format;
 
 /// Each entry has the commands that it applies to, the rejected spellings, and the hint to print.
 /// `*` matches any command. In a hint, `{}` stands for the word after the spelling. The first

@@ -9,7 +9,8 @@ use headwater_settings::parse_number;
 
 use crate::commands::produce::parse_header;
 use crate::login::Login;
-use crate::records::template::{FIELDS, prints_percent_field};
+use crate::records::percent::prints_percent_field;
+use crate::records::template::FIELDS;
 use crate::units::{format_count, parse_count};
 
 /// Commands that connect to no cluster.
@@ -234,7 +235,7 @@ impl<'a> Invocation<'a> {
             .is_some_and(prints_percent_field)
         {
             self.warnings.push(format!(
-                "this template prints % as it is, because it also has a brace or an unknown %; its fields are {FIELDS}"
+                "this template prints % as it is, because it has a brace or an unknown %; its fields are {FIELDS}"
             ));
         }
         if self.has("exit") || self.values("until") == ["end"] {
@@ -251,20 +252,20 @@ impl<'a> Invocation<'a> {
         }
     }
 
+    /// The warnings show nothing after a `:` or `=`, because that may be a secret.
     fn check_header(&mut self, header: &str) {
         let Ok((name, value)) = parse_header(header) else {
             return;
         };
         if let Some((short, _)) = name.split_once(':') {
             self.warnings.push(format!(
-                "a header is named {name:?}, because = ends the name; write {short}=VALUE for the name {short:?}"
+                "the name of a header continues after \"{short}:\", up to the first =; write {short}=VALUE for the name {short:?}"
             ));
             return;
         }
         // In HTTP and in curl, the space after the colon is not part of the value.
-        let is_like_http = !header.contains('=') && value.starts_with(' ');
+        let is_like_http = header[name.len()..].starts_with(':') && value.starts_with(' ');
         if is_like_http || name != name.trim() {
-            // The value is not shown, because it may be a secret.
             let name = name.trim();
             self.warnings.push(format!(
                 "the header {name:?} keeps the spaces around its name and before its value; write {name}=VALUE without them"
@@ -314,7 +315,9 @@ mod tests {
             ("perf consume --topic t --count 5", "--count has no effect"),
             ("consume t -o json --null-marker x", "--null-marker has no effect"),
             ("consume t -o template={offset}%k", "{key}"),
-            ("consume t -o template=%k%S", "{key}"),
+            ("consume t -o template=%k%R", "{key}"),
+            ("consume t -o template=%R", "{key}"),
+            ("consume t -o template={key}%S", "{key}"),
             ("consume t --keep-partitions", "--keep-partitions has no effect"),
             ("consume t -f -e", "--follow has no effect"),
             ("produce t -K: -k a", "--key has no effect"),

@@ -120,7 +120,7 @@ async fn replace(args: ReplaceArgs, (session, admin): (&Session, &Admin)) -> Out
         accept_loss,
         operation,
     } = args;
-    let broker = broker.resolve(admin).await?;
+    let broker = broker.resolve_lost(admin).await?;
     let by = match by {
         Some(by) => Some(by.resolve(admin).await?),
         None => None,
@@ -130,7 +130,10 @@ async fn replace(args: ReplaceArgs, (session, admin): (&Session, &Admin)) -> Out
     let replace = async |dry_run| admin.replace_broker(broker, by, accept_loss, dry_run).await;
     let successor = replace(true).await.map_err(failed)?.replacement_id;
     if successor == 0 {
-        let next = "start a broker with an empty data directory, under the old one's name or another; then run this again";
+        let flag = if accept_loss { " --accept-loss" } else { "" };
+        let next = format!(
+            "start a broker with an empty data directory, under the old one's name or another; then run `headwater broker replace {broker}{flag}`"
+        );
         if !operation.dry_run {
             let prompt = format!(
                 "broker {broker} has no replacement yet; release its node name permanently?"

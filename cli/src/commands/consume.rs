@@ -12,12 +12,12 @@ use crate::failure::{Exit, Failure, Outcome};
 use crate::output::stdout_closed;
 use crate::position::{EndPosition, StartPosition};
 use crate::records::filter::RecordFilter;
-use crate::records::omissions::Omission;
+use crate::records::omissions::{Omission, partition_counts};
+use crate::records::percent::from_percent_format;
 use crate::records::read::{ReadPlan, Sink, read};
 use crate::records::render::{RecordFormat, Renderer};
 use crate::records::schemas::Decoder;
 use crate::records::table::read_table;
-use crate::records::template::from_percent_format;
 use crate::session::Session;
 use crate::signal::interrupted;
 use crate::ui::Ui;
@@ -45,7 +45,7 @@ Examples:
   headwater consume orders -o ndjson --keep-partitions > orders.ndjson   (produce reads it)
 
 Templates: {topic} {partition} {offset} {key} {value} {time} {timestamp_ms} {headers}
-{header:NAME}, and \\n \\t \\0 \\\\ {{ }}. Or, as in kcat: %t %p %o %k %s %T %h.";
+{header:NAME}, and \\n \\t \\0 \\\\ {{ }}. Or, as in kcat: %t %p %o %k %K %s %S %T %h.";
 
 /// Read records to stdout
 #[derive(Debug, clap::Args)]
@@ -248,7 +248,7 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
     outcome
 }
 
-async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrinter)> {
+async fn consume(mut args: Args, session: &Session) -> Outcome<(Outcome, RecordPrinter)> {
     if let Some(flag) = args.topics.iter().find_map(|it| from_percent_format(it)) {
         return Err(Failure::usage("-f means --follow, and takes no format").fix(flag));
     }
@@ -270,22 +270,26 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         follow: args.follow,
     };
     let has_multiple_topics = plan.topics.len() > 1;
+    let admin = client.admin();
+    args.output.prepare(&admin).await?;
     // Neither output to a terminal nor decoded values are an export.
     let is_decoded = decoder.is_some() && args.output == RecordFormat::Text;
     let omission = if std::io::stdout().is_terminal() || is_decoded {
         None
     } else {
-        let admin = client.admin();
         Omission::of(&args.output, args.keep_partitions, &admin, &plan.topics).await
     };
-    let renderer = Renderer::new(
+    let mut renderer = Renderer::new(
         args.output,
         session.ui.out,
         has_multiple_topics,
         args.null_marker,
     );
+    if args.keep_partitions {
+        renderer = renderer.keep_partitions(partition_counts(&admin, &plan.topics).await);
+    }
     let mut printer = RecordPrinter {
-        renderer: renderer.keep_partitions(args.keep_partitions),
+        renderer,
         omission,
         decoder,
         filter: args.filter,

@@ -26,6 +26,7 @@ const FIELDS: &[&str] = &[
     "headers",
     "topic",
     "partition",
+    "partition_count",
     "offset",
     "tstype",
     "broker",
@@ -53,6 +54,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
         let (mut timestamp_ms, mut key, mut value) = (SetOnce(None), SetOnce(None), SetOnce(None));
         let (mut headers, mut has_offset) = (SetOnce(None), false);
         let mut partition = None;
+        let mut partition_count = None;
         while let Some(name) = map.next_key::<Cow<'de, str>>()? {
             let field_name = FIELDS
                 .iter()
@@ -69,6 +71,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
                 "headers" => headers.set(field_name, map.next_value::<Headers>()?.0)?,
                 // Some tools write -1 or null for "no partition", so only a partition's number counts.
                 "partition" => partition = map.next_value::<&RawValue>()?.get().parse().ok(),
+                "partition_count" => partition_count = map.next_value()?,
                 _ => {
                     has_offset |= field_name == "offset";
                     map.next_value::<IgnoredAny>()?;
@@ -92,6 +95,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
             headers: headers.0.map(|(_, headers)| headers).unwrap_or_default(),
             timestamp_ms: timestamp_ms.0.and_then(|(_, time)| time),
             partition,
+            partition_count,
         })
     }
 }

@@ -10,6 +10,7 @@ mod input;
 pub(crate) mod json;
 pub(crate) mod omissions;
 pub(crate) mod parsed;
+pub(crate) mod percent;
 pub(crate) mod read;
 pub(crate) mod render;
 pub(crate) mod schemas;

@@ -17,14 +17,27 @@ pub(crate) fn default_partition(key: Option<&[u8]>, partition_count: u32) -> Opt
     }
 }
 
+/// The numbers of partitions, by full topic name.
+pub(crate) type PartitionCounts = HashMap<String, u32>;
+
+/// Stops at a topic that it cannot look up. That failure is left to the read, which can explain it or
+/// wait for the topic.
+pub(crate) async fn partition_counts(admin: &Admin, topics: &[String]) -> PartitionCounts {
+    let mut counts = HashMap::new();
+    for name in topics {
+        let Ok(topic) = admin.get_topic(name).await else {
+            break;
+        };
+        counts.insert(topic.name, topic.partitions as u32);
+    }
+    counts
+}
+
 /// The part of a record that an output format may lose.
 pub(crate) enum Omission {
     /// `-o ndjson` has no partition. That matters if the key does not determine it: librdkafka, for
     /// example, hashes keys differently from Java and from `produce`.
-    Partition {
-        /// By full topic name.
-        partition_counts: HashMap<String, u32>,
-    },
+    Partition { partition_counts: PartitionCounts },
     /// `-o text` does not show whether a line feed is within a value or after it.
     RecordBoundary,
 }
@@ -40,14 +53,7 @@ impl Omission {
         match format {
             RecordFormat::Text => Some(Omission::RecordBoundary),
             RecordFormat::Ndjson if !keeps_partitions => {
-                let mut partition_counts = HashMap::new();
-                for name in topics {
-                    // A failure is left to the read, which can explain it or wait for the topic.
-                    let Ok(topic) = admin.get_topic(name).await else {
-                        break;
-                    };
-                    partition_counts.insert(topic.name, topic.partitions as u32);
-                }
+                let partition_counts = partition_counts(admin, topics).await;
                 Some(Omission::Partition { partition_counts })
             }
             _ => None,
@@ -65,7 +71,7 @@ impl Omission {
                 }
                 (
                     "may change its partition in a copy, because -o ndjson omits the partition",
-                    "pass --keep-partitions to `consume` and to `produce`",
+                    "if the copy has as many partitions, pass --keep-partitions to `consume` and to `produce`",
                 )
             }
             Omission::RecordBoundary => {

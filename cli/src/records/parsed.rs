@@ -17,4 +17,6 @@ pub(crate) struct ParsedRecord {
     pub(crate) timestamp_ms: Option<i64>,
     /// The partition that the input names for the record.
     pub(crate) partition: Option<u32>,
+    /// The number of partitions of the topic from which the record was exported.
+    pub(crate) partition_count: Option<u32>,
 }

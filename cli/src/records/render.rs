@@ -4,12 +4,15 @@ use std::io::Write;
 use std::str::FromStr;
 
 use bytes::Bytes;
-use headwater_client::ConsumerRecord;
+use headwater_client::{Admin, ConsumerRecord};
 use jiff::tz::TimeZone;
 
 use super::json::{push_headers, push_raw, push_string, push_text, push_value};
+use super::omissions::PartitionCounts;
+use super::percent::from_percent_format;
 use super::schemas::{Decoded, Decoder};
-use super::template::{Template, from_percent_format};
+use super::template::Template;
+use crate::failure::Outcome;
 use crate::position::StartPosition;
 use crate::terminal::inline;
 use crate::timestamp::format_in_zone;
@@ -28,6 +31,16 @@ pub(crate) enum RecordFormat {
     Ndjson,
     /// A user-defined template.
     Template(Template),
+}
+
+impl RecordFormat {
+    /// Asks the cluster for whatever the format prints and a record does not contain.
+    pub(crate) async fn prepare(&mut self, admin: &Admin) -> Outcome {
+        match self {
+            RecordFormat::Template(template) => template.prepare(admin).await,
+            _ => Ok(()),
+        }
+    }
 }
 
 impl FromStr for RecordFormat {
@@ -72,8 +85,8 @@ pub(crate) struct Renderer {
     show_topic: bool,
     /// Printed for a null key or value in text and templates.
     null_marker: String,
-    /// Whether each line of `-o ndjson` includes the partition.
-    keeps_partitions: bool,
+    /// If set, each line of `-o ndjson` includes the partition, and its topic's number of partitions.
+    partition_counts: Option<PartitionCounts>,
 }
 
 impl Renderer {
@@ -90,12 +103,12 @@ impl Renderer {
             zone: crate::zone::local(),
             show_topic,
             null_marker,
-            keeps_partitions: false,
+            partition_counts: None,
         }
     }
 
-    pub(crate) fn keep_partitions(mut self, keeps_partitions: bool) -> Renderer {
-        self.keeps_partitions = keeps_partitions;
+    pub(crate) fn keep_partitions(mut self, counts: PartitionCounts) -> Renderer {
+        self.partition_counts = Some(counts);
         self
     }
 
@@ -115,8 +128,11 @@ impl Renderer {
             }
             RecordFormat::Ndjson => {
                 out.push(b'{');
-                if self.keeps_partitions {
+                if let Some(counts) = &self.partition_counts {
                     push(out, format_args!("\"partition\":{},", record.partition));
+                    if let Some(count) = counts.get(&*record.topic) {
+                        push(out, format_args!("\"partition_count\":{count},"));
+                    }
                 }
                 push_record(out, record, &Decoded::default());
             }

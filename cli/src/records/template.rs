@@ -2,19 +2,22 @@
 
 use std::str::FromStr;
 
-use headwater_client::ConsumerRecord;
-use headwater_settings::shell_word;
+use headwater_client::{Admin, ConsumerRecord};
 
 use super::json;
+use super::percent::{self, KcatField};
+use crate::failure::{Failure, Outcome};
 use crate::timestamp::format_utc;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Template {
     parts: Vec<Part>,
+    /// The cluster's default namespace. It is known only if a part needs it.
+    default_namespace: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Part {
+pub(super) enum Part {
     Text(String),
     Topic,
     Partition,
@@ -25,6 +28,7 @@ enum Part {
     TimestampMs,
     Headers,
     Header(String),
+    Kcat(KcatField),
 }
 
 /// The available placeholders, for messages and help.
@@ -32,6 +36,15 @@ pub(crate) const FIELDS: &str = "{topic} {partition} {offset} {key} {value} {tim
                                  {headers} {header:NAME}";
 
 impl Template {
+    /// Asks the cluster for its default namespace, if the template prints Kafka's names of topics.
+    pub(super) async fn prepare(&mut self, admin: &Admin) -> Outcome {
+        if self.parts.contains(&Part::Kcat(KcatField::Topic)) {
+            let failed = |error| Failure::from_client("read records", &error);
+            self.default_namespace = admin.cluster().await.map_err(failed)?.default_namespace;
+        }
+        Ok(())
+    }
+
     /// Appends the record's text. `null` is printed for a null key or value.
     pub(crate) fn render(&self, out: &mut Vec<u8>, record: &ConsumerRecord, null: &[u8]) {
         for part in &self.parts {
@@ -47,6 +60,7 @@ impl Template {
                     out.extend_from_slice(record.timestamp_ms.to_string().as_bytes());
                 }
                 Part::Headers => push_headers(out, record),
+                Part::Kcat(field) => field.render(out, record, &self.default_namespace),
                 Part::Header(name) => {
                     let header = record
                         .headers
@@ -75,8 +89,7 @@ impl FromStr for Template {
     /// `\n`, `\t`, `\0`, `\\` are escapes and `{{`, `}}` are braces. A line feed is added unless
     /// the template ends in `\n` or `\0`.
     fn from_str(template: &str) -> Result<Template, String> {
-        let translated = translate(template);
-        let template = translated.as_deref().unwrap_or(template);
+        let has_percent_fields = percent::is_format(template);
         let mut parts = Vec::new();
         let mut text = String::new();
         let mut chars = template.chars().peekable();
@@ -87,6 +100,11 @@ impl FromStr for Template {
                     chars.next();
                     text.push(char);
                 }
+                '%' if has_percent_fields => match chars.next().and_then(percent::field) {
+                    Some(part) => parts.extend([Part::Text(std::mem::take(&mut text)), part]),
+                    // `is_format` has checked that this is `%%`.
+                    None => text.push('%'),
+                },
                 '}' => return Err("unmatched }; write }} for a brace".to_owned()),
                 '{' => {
                     let name: String =
@@ -106,47 +124,11 @@ impl FromStr for Template {
             text.push('\n');
         }
         parts.push(Part::Text(text));
-        Ok(Template { parts })
+        Ok(Template {
+            parts,
+            default_namespace: String::new(),
+        })
     }
-}
-
-/// The fields of kcat's and rpk's formats, with ours.
-const PERCENT_FIELDS: [(&str, &str); 9] = [
-    ("%k", "{key}"),
-    ("%v", "{value}"),
-    ("%s", "{value}"),
-    ("%t", "{topic}"),
-    ("%p", "{partition}"),
-    ("%o", "{offset}"),
-    ("%T", "{timestamp_ms}"),
-    ("%d", "{timestamp_ms}"),
-    ("%h", "{headers}"),
-];
-
-fn replace_percent_fields(format: &str) -> String {
-    let fields = PERCENT_FIELDS.iter();
-    fields.fold(format.to_owned(), |text, (theirs, ours)| {
-        text.replace(theirs, ours)
-    })
-}
-
-/// Translates a format of kcat or rpk, such as `%k %v`, to our flag. Returns `None` if it has no field.
-pub(crate) fn from_percent_format(format: &str) -> Option<String> {
-    let literal = format.replace('{', "{{").replace('}', "}}");
-    let template = replace_percent_fields(&literal);
-    (template != literal).then(|| format!("-o template={}", shell_word(&template)))
-}
-
-/// Translates a template that is written wholly in the syntax of kcat or rpk. Returns `None` if it
-/// has a brace, or a field that we lack, because its `%` may then be meant as text.
-fn translate(template: &str) -> Option<String> {
-    let translated = replace_percent_fields(template);
-    (!template.contains(['{', '}']) && !translated.contains('%')).then_some(translated)
-}
-
-/// Whether the template has a field of kcat or rpk that it prints as text.
-pub(crate) fn prints_percent_field(template: &str) -> bool {
-    translate(template).is_none() && replace_percent_fields(template) != template
 }
 
 /// Replaces the backslash escapes in `text` (line feed, tab, carriage return, NUL and backslash)
@@ -246,7 +228,9 @@ mod tests {
     fn percent_is_a_field_only_in_a_template_that_is_wholly_kcats() {
         assert_eq!(render(r"%k %p@%o\n"), "k 3@42\n");
         assert_eq!(render("{key} %o"), "k %o\n");
-        assert_eq!(render("%k %S"), "%k %S\n");
+        assert_eq!(render("%k %R"), "%k %R\n");
+        assert_eq!(render("%K %S %h 5%%k"), "1 -1 trace=7 5%k\n");
+        assert_eq!(render("5%%"), "5%%\n");
     }
 
     #[test]

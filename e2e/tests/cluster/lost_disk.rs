@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use headwater_e2e::{Broker, headwater};
 
+use crate::fixture::{self, json, wait_until_live};
 use crate::harness::Cluster;
 
 const RECORD_BYTES: u64 = 16 << 10;
@@ -54,4 +55,22 @@ async fn one_command_restores_the_replicas_of_a_lost_disk() {
     let stored: i64 = partitions.iter().map(|it| it.high_watermark).sum();
     assert_eq!(stored as u64, records);
     cluster.wait_replicas_equal().await;
+}
+
+#[test]
+#[ignore = "needs four broker processes"]
+fn a_name_selects_the_lost_broker_although_its_replacement_has_the_same() {
+    let (mut brokers, _secret) = fixture::start(3, &[]);
+    let listed = json(&brokers[0], "broker list");
+    let name = listed["brokers"][2]["node_name"].as_str().unwrap();
+    brokers[2].kill();
+    wait_until_live(&brokers[0], 2);
+    let release = ["broker", "replace", name, "--yes"];
+    let output = headwater(&brokers[0].endpoint(), &release);
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(stderr.contains("`headwater broker replace 3`"), "{stderr}");
+    let _replacement = Broker::start_with(brokers[2].options().clone());
+    wait_until_live(&brokers[0], 3);
+    brokers[0].run(&format!("broker replace {name} --yes --wait"));
+    assert_eq!(brokers[0].run("broker list -o name"), "1\n2\n4\n");
 }

@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use headwater_client::types::{BrokerDuty, BrokerState};
 use headwater_client::{Admin, NamedBroker};
 
 use crate::commands::operation::format_brokers;
@@ -38,6 +39,27 @@ impl BrokerRef {
                 let failed = |error| Failure::from_client(&format!("find broker {name}"), &error);
                 find(name, &admin.broker_names().await.map_err(failed)?)
             }
+        }
+    }
+
+    /// Like [`BrokerRef::resolve`], for a broker that is to be replaced. If its replacement already
+    /// runs under the same name, the name selects the old broker.
+    pub(super) async fn resolve_lost(&self, admin: &Admin) -> Outcome<i32> {
+        let BrokerRef::Name(name) = self else {
+            return self.resolve(admin).await;
+        };
+        let failed = |error| Failure::from_client(&format!("find broker {name}"), &error);
+        let names = admin.broker_names().await.map_err(failed)?;
+        let has_name = |id| {
+            names
+                .iter()
+                .any(|it| it.broker_id == id && it.node_name == *name)
+        };
+        let mut down = admin.brokers().await.map_err(failed)?;
+        down.retain(|it| has_name(it.broker_id) && it.state() != BrokerState::Live);
+        match &down[..] {
+            [old] if old.duty() == BrokerDuty::Leaving => Ok(old.broker_id),
+            _ => find(name, &names),
         }
     }
 }

@@ -98,13 +98,16 @@ pub(super) async fn run_query(query: Query, session: &Session) -> Outcome {
         }
         Query::Brokers(args) => {
             let (admin, _, coverage) = session.connect_for_report(action).await?;
-            let brokers = admin
-                .brokers()
-                .await
-                .map_err(failed)?
-                .into_iter()
-                .map(BrokerView::from)
-                .collect();
+            let brokers = admin.brokers().await.map_err(failed)?;
+            let names = admin.broker_names().await.map_err(failed)?;
+            let view = |broker: Broker| {
+                let named = names.iter().find(|it| it.broker_id == broker.broker_id);
+                BrokerView {
+                    node_name: named.map(|it| it.node_name.clone()),
+                    ..broker.into()
+                }
+            };
+            let brokers = brokers.into_iter().map(view).collect();
             let coverage = coverage.for_metadata();
             coverage.print(session, args.output, &BrokerList { brokers })
         }
@@ -206,6 +209,9 @@ pub(super) struct BrokerView {
     disk_total_bytes: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     disk_free_bytes: Option<i64>,
+    /// `None` if the broker that responds is too old to return names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    node_name: Option<String>,
 }
 
 impl From<Broker> for BrokerView {
@@ -232,6 +238,7 @@ impl From<Broker> for BrokerView {
             leaders: broker.leaders,
             disk_total_bytes: broker.disk_total_bytes,
             disk_free_bytes: broker.disk_free_bytes,
+            node_name: None,
         }
     }
 }
@@ -249,9 +256,13 @@ impl Printable for BrokerList {
                 broker.leaders.to_string(),
                 broker.replicas.to_string(),
                 broker.version.clone(),
+                broker.node_name.as_deref().unwrap_or("-").to_owned(),
             ]
         };
-        let header = ["id", "address", "state", "leads", "holds", "version"];
+        // The name is last, because scripts may select the older columns by position.
+        let header = [
+            "id", "address", "state", "leads", "holds", "version", "name",
+        ];
         columns(&header, &[0, 3, 4], self.brokers.iter().map(row))
     }
 

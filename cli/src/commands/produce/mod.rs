@@ -149,8 +149,13 @@ pub(crate) struct Args {
     #[arg(short, long, allow_hyphen_values = true)]
     key: Option<String>,
     /// Header of every record, also as NAME:VALUE; may be repeated
-    #[arg(short = 'H', long = "header", value_name = "NAME=VALUE", value_parser = parse_header, allow_hyphen_values = true)]
-    headers: Vec<(String, String)>,
+    #[arg(
+        short = 'H',
+        long = "header",
+        value_name = "NAME=VALUE",
+        allow_hyphen_values = true
+    )]
+    headers: Vec<String>,
     /// Partition of every record [default: by key]
     #[arg(short, long, value_name = "N")]
     partition: Option<u32>,
@@ -205,11 +210,20 @@ fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
     })
 }
 
-pub(crate) fn parse_header(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text
+/// The first `=` ends the name, so that a name may contain a colon. But a space after a colon marks
+/// a header in the style of HTTP, whose value may contain `=`.
+pub(crate) fn parse_header(text: &str) -> Outcome<(String, String)> {
+    let has_space_after_colon = |name: &str| {
+        let after_colon = name.split_once(':').map_or("", |(_, rest)| rest);
+        after_colon.trim_end().contains(char::is_whitespace) || after_colon.starts_with(' ')
+    };
+    let at_equals = text
         .split_once('=')
-        .or_else(|| text.split_once(':'))
-        .ok_or("write it as NAME=VALUE")?;
+        .filter(|(name, _)| !has_space_after_colon(name));
+    // The error omits the text, because it may be a secret. clap's own errors would print it.
+    let (name, value) = at_equals.or_else(|| text.split_once(':')).ok_or_else(|| {
+        Failure::usage("a --header has neither = nor :").fix("write it as NAME=VALUE")
+    })?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
@@ -318,6 +332,8 @@ impl Args {
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let options = args.read_options()?;
+    let headers = args.headers.iter().map(|it| parse_header(it));
+    let headers = headers.collect::<Outcome<Vec<_>>>()?;
     if args.rate == Some(0) {
         return Err(Failure::usage("--rate 0 would never send anything")
             .fix("leave --rate out to send as fast as possible"));
@@ -362,7 +378,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         topic: topic.clone().into(),
         partition: args.partition,
         key: args.key.map(Bytes::from),
-        headers: args.headers.into_iter().map(header).collect(),
+        headers: headers.into_iter().map(header).collect(),
     };
     let is_interactive = args.file.is_none() && std::io::stdin().is_terminal();
     if is_interactive {
@@ -490,14 +506,21 @@ mod tests {
             panic!("another command")
         };
         assert_eq!(args.key.as_deref(), Some("-5"));
-        assert_eq!(args.headers, [("-a".to_owned(), "-1".to_owned())]);
+        assert_eq!(args.headers, ["-a=-1"]);
     }
 
     #[test]
     fn a_header_needs_an_equals_sign_or_a_colon() {
-        assert_eq!(parse_header("a:b:c"), Ok(("a".into(), "b:c".into())));
-        assert_eq!(parse_header("a:b=c"), Ok(("a:b".into(), "c".into())));
-        assert_eq!(parse_header("a=b=c"), Ok(("a".into(), "b=c".into())));
+        for (text, name, value) in [
+            ("a:b:c", "a", "b:c"),
+            ("a:b=c", "a:b", "c"),
+            ("a=b=c", "a", "b=c"),
+            ("a=b: c", "a", "b: c"),
+            ("a: b=c", "a", " b=c"),
+            ("a:Basic YQ==", "a", "Basic YQ=="),
+        ] {
+            assert_eq!(parse_header(text).unwrap(), (name.into(), value.into()));
+        }
         assert!(parse_header("a").is_err());
     }
 }

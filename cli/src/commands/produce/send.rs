@@ -11,7 +11,7 @@ use indicatif::ProgressBar;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::fidelity::Fidelity;
+use super::fidelity::{Fidelity, Origin};
 use super::precheck::Precheck;
 use crate::failure::Outcome;
 use crate::records::parsed::ParsedRecord;
@@ -169,12 +169,14 @@ impl Sender {
     }
 
     fn prepare(&mut self, parsed: ParsedRecord) -> Outcome<ProducerRecord> {
-        let ParsedRecord {
-            line, partition, ..
-        } = parsed;
+        let origin = Origin {
+            line: parsed.line,
+            partition: parsed.partition,
+            partition_count: parsed.partition_count,
+        };
         let mut record = self.defaults.apply(parsed);
         if let Some(fidelity) = &mut self.fidelity {
-            for warning in fidelity.apply(line, partition, &mut record)? {
+            for warning in fidelity.apply(origin, &mut record)? {
                 self.bar.suspend(|| self.ui.warn(warning));
             }
         }

@@ -124,12 +124,13 @@ impl JobPrinter {
             // fails later, the requests for the backlog can then go to another broker.
             drop(admin.brokers().await);
         }
+        let mut format = args.output.clone();
+        format.prepare(&admin).await?;
         let max = args.max.and_then(|max| max.try_into().ok());
         let builder = client
             .worker(&name)
             .prefetch(args.prefetch.min(max.unwrap_or(u32::MAX)));
         let worker = builder.build().await.map_err(failed("read", &name))?;
-        let format = args.output.clone();
         let null_marker = args.null_marker.clone();
         Ok(JobPrinter {
             renderer: Renderer::new(format, session.ui.out, shows_topic, null_marker),

@@ -96,6 +96,34 @@ fn an_import_partitions_by_key_and_says_so_once_if_a_record_moves() {
 }
 
 #[test]
+fn partitions_are_not_kept_in_a_topic_of_another_size() {
+    let (_broker, sh) = start();
+    sh.out("headwater consume source -o ndjson --keep-partitions > all.ndjson");
+    for count in [2, 8] {
+        let topic = format!("size-{count}");
+        sh.out(&format!("headwater topic create {topic} -p {count}"));
+        let import = format!("headwater produce {topic} --file all.ndjson");
+        sh.says(
+            &format!("{import} --keep-partitions"),
+            1,
+            "its source has 4 partitions",
+        )
+        .stderr_contains("--partitions 4");
+        assert_eq!(sh.out(&format!("headwater consume {topic}")), "");
+        let stderr = sh.says(&import, 0, "cannot be kept").stderr;
+        assert!(!stderr.contains("--keep-partitions"), "{stderr}");
+    }
+    let without_count = "headwater consume source -o json | \
+        headwater produce size-8 --format ndjson --keep-partitions";
+    let stderr = sh.says(without_count, 0, "8 records").stderr;
+    assert_eq!(
+        stderr.matches("does not say how many").count(),
+        1,
+        "{stderr}"
+    );
+}
+
+#[test]
 fn a_partition_that_cannot_be_kept_stops_the_import_at_its_line() {
     let (_broker, sh) = start();
     let cases = [
@@ -105,15 +133,22 @@ fn a_partition_that_cannot_be_kept_stops_the_import_at_its_line() {
         ),
         (r#""partition":-1,"#, "no field `partition`"),
         ("", "no field `partition`"),
+        (
+            r#""partition":0,"partition_count":2,"#,
+            "its source has 2 partitions",
+        ),
     ];
     for (field, why) in cases {
         let lines =
             format!(r#"{{"partition":3,"key":"a","value":1}}\n{{{field}"key":"b","value":2}}"#);
         let import =
             format!("printf '{lines}' | headwater produce copy --format ndjson --keep-partitions");
-        sh.says(&import, 5, why)
+        let run = sh
+            .says(&import, 5, why)
             .stderr_contains("partition of line 2")
             .stderr_contains("--skip 1");
+        // Resuming with that flag would split the keys.
+        assert!(!run.stderr.contains("--repartition"), "{}", run.stderr);
     }
     let stored = sh.out("headwater consume copy --latest-per-key -o template={key}{partition}");
     assert_eq!(stored, "a3\n");

@@ -24,6 +24,44 @@ fn a_header_in_the_style_of_http_keeps_its_space_and_gets_a_warning() {
 }
 
 #[test]
+fn an_equals_sign_in_a_headers_value_is_kept_and_no_value_is_printed() {
+    let broker = Broker::start();
+    let sh = Shell::new(&broker.endpoint);
+    sh.out("headwater topic create t -p 1");
+    for (header, code, advice) in [
+        ("auth: Basic c2VjcmV0==", 0, "write auth=VALUE"),
+        ("auth:c2VjcmV0==", 0, "write auth=VALUE"),
+        ("auth c2VjcmV0", 2, "NAME=VALUE"),
+    ] {
+        let produce = format!("echo x | headwater produce t -H '{header}'");
+        let stderr = sh.says(&produce, code, advice).stderr;
+        assert!(!stderr.contains("c2VjcmV0"), "{stderr}");
+    }
+    let first = sh.out("headwater consume t --max 1 -o template='[{header:auth}]'");
+    assert_eq!(first, "[ Basic c2VjcmV0==]\n");
+}
+
+/// The expected lines are in the form that kcat 1.7.1 prints.
+#[test]
+fn kcats_fields_print_what_kcat_prints() {
+    let broker = Broker::start();
+    let sh = Shell::new(&broker.endpoint);
+    let record =
+        r#"{"value":"tea","headers":[{"name":"a","value":"1"},{"name":"b","value":null}]}"#;
+    for (topic, kafka_name) in [("t", "t"), ("shop/t", "shop.t")] {
+        sh.out(&format!("headwater topic create {topic} -p 1"));
+        sh.out(&format!(
+            "echo '{record}' | headwater produce {topic} --format ndjson"
+        ));
+        let line = sh.out(&format!(
+            r"headwater consume {topic} -o template='%t|%h|%K|%S|%%k\n'"
+        ));
+        assert_eq!(line, format!("{kafka_name}|a=1,b=NULL|-1|3|%k\n"));
+    }
+    sh.says("headwater consume t -f '%t %s'", 2, "-o template='%t %s'");
+}
+
+#[test]
 fn kcats_format_works_as_a_template_and_is_translated_elsewhere() {
     let broker = Broker::start();
     let sh = Shell::new(&broker.endpoint);
@@ -77,6 +115,10 @@ fn a_brokers_name_works_in_place_of_its_id() {
     sh.out("headwater broker drain broker-2 --yes");
     let list = sh.out("headwater broker list");
     assert!(list.lines().nth(2).unwrap().contains("drained"), "{list}");
+    assert!(
+        list.lines().nth(2).unwrap().ends_with(" broker-2"),
+        "{list}"
+    );
     sh.says(
         "headwater broker drain broker-4",
         3,
