@@ -253,6 +253,7 @@ impl Broker {
             wait,
             format,
             upcoming,
+            reader,
             ..
         } = request;
         let deadline = Instant::now() + wait.min(self.settings.limits.fetch_wait_max);
@@ -314,7 +315,7 @@ impl Broker {
                         .observe_fetch(sent.records, sent.batches, sent.bytes);
                 } else {
                     reads.iter_mut().for_each(PartitionRead::discard);
-                    if self.wait_for_memory(&mut memory, bytes).await {
+                    if self.wait_for_memory(&mut memory, bytes, &reader).await {
                         bytes_max = bytes_max.min(bytes);
                         continue;
                     }

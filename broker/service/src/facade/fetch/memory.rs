@@ -13,6 +13,7 @@ use crate::runtime::limits::{
     STARVED_FORWARDED_READS_MAX, STARVED_READS_MAX,
 };
 use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
 use crate::runtime::task::spawn_if_pending;
 
 /// A function that reserves memory for one read. It returns the number of bytes that may be read,
@@ -97,8 +98,13 @@ impl Broker {
 
     /// Waits until `bytes` of response memory are reserved. Returns `false` after a timeout, or
     /// when the broker shuts down.
-    pub(super) async fn wait_for_memory(&self, memory: &mut ResponseMemory, bytes: usize) -> bool {
-        let reserved = self.memory.responses.wait_for(memory, bytes);
+    pub(super) async fn wait_for_memory(
+        &self,
+        memory: &mut ResponseMemory,
+        bytes: usize,
+        reader: &CloseHandle,
+    ) -> bool {
+        let reserved = self.memory.responses.wait_for(memory, bytes, reader);
         let mut draining = self.draining();
         tokio::select! {
             reserved = timeout(MEMORY_WAIT_MAX, reserved) => reserved.is_ok(),

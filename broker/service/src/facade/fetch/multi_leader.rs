@@ -112,7 +112,9 @@ impl Broker {
                     for ((index, entry), fetched) in entries.zip(read.into_iter().flatten()) {
                         responses[*index] = Some(without_records(entry, fetched));
                     }
-                    has_waited = self.wait_for_memory(&mut memory, bytes).await;
+                    has_waited = self
+                        .wait_for_memory(&mut memory, bytes, &request.reader)
+                        .await;
                     if has_waited {
                         response_bytes = response_bytes.min(bytes);
                         continue;

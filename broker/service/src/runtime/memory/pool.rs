@@ -44,6 +44,8 @@ struct Account {
     used: usize,
     /// A lock that makes the tenant's waiting requests take turns in order of arrival.
     queue: Option<Arc<tokio::sync::Mutex<()>>>,
+    /// The requests of slow readers take this lock first, so only one of them is in `queue`.
+    slow_queue: Option<Arc<tokio::sync::Mutex<()>>>,
     waiter_count: usize,
 }
 
@@ -176,6 +178,14 @@ impl Pool {
         }
     }
 
+    /// Like [`Pool::take`], but the tenant's other requests wait behind at most one such request.
+    /// A slow reader holds its memory for long, so a queue of them moves slowly.
+    pub(super) async fn take_for_slow_reader(&self, tenant: &Tenant, amount: usize) -> Reservation {
+        let waiter = Waiter::new(self, tenant);
+        let _turn = waiter.slow_queue.lock().await;
+        self.take(tenant, amount).await
+    }
+
     async fn wait(&self, tenant: &Tenant, amount: usize) -> Reservation {
         let start = Instant::now();
         let waiter = Waiter::new(self, tenant);
@@ -216,6 +226,9 @@ fn disconnect_stalled(state: &mut State, waiting: &Tenant, has_waited_long: bool
     if stalled.is_none() && has_waited_long {
         stalled = state.unread.oldest_blocked(now, uses_as_much);
     }
+    if has_waited_long {
+        state.unread.note_long_wait(now);
+    }
     if let Some(id) = stalled {
         state.unread.disconnect(now, id);
     }
@@ -225,6 +238,7 @@ struct Waiter<'a> {
     pool: &'a Pool,
     tenant: &'a Tenant,
     queue: Arc<tokio::sync::Mutex<()>>,
+    slow_queue: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl<'a> Waiter<'a> {
@@ -234,10 +248,12 @@ impl<'a> Waiter<'a> {
         let account = state.accounts.entry(tenant.clone()).or_default();
         account.waiter_count += 1;
         let queue = account.queue.get_or_insert_default().clone();
+        let slow_queue = account.slow_queue.get_or_insert_default().clone();
         Waiter {
             pool,
             tenant,
             queue,
+            slow_queue,
         }
     }
 }
@@ -321,6 +337,22 @@ mod tests {
         let _held = pool.charge(&shop, 100);
         assert!(pool.is_overdrawn(&shop) && pool.try_take(&shop, 1).is_none());
         assert!(pool.try_take(&tenant("bank"), 12).is_some());
+    }
+
+    #[tokio::test]
+    async fn a_request_waits_behind_only_one_slow_reader() {
+        let pool = Pool::new(2);
+        let held = pool.take(&None, 2).await;
+        let [mut first, mut second] = [1, 1].map(|it| pool.take_for_slow_reader(&None, it).boxed());
+        let mut fast = pool.take(&None, 1).boxed();
+        for request in [&mut first, &mut second, &mut fast] {
+            assert!(request.now_or_never().is_none());
+        }
+        drop(held);
+        let _first = first.await;
+        assert!((&mut second).now_or_never().is_none());
+        drop(fast.await);
+        assert_eq!(second.await.amount(), 1);
     }
 
     #[tokio::test]

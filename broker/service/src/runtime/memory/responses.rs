@@ -7,6 +7,8 @@
 
 use std::sync::Arc;
 
+use tokio::time::Instant;
+
 use super::pool::{Pool, Reservation, Tenant};
 use crate::runtime::limits::{
     COLD_BUDGET_DIVISOR, FETCH_SESSION_BUDGET_DIVISOR, FETCH_STARVED_BYTES, LIST_BUDGET_DIVISOR,
@@ -123,9 +125,15 @@ impl ResponseBudget {
     }
 
     /// Releases `held`, and waits for `bytes` in its place.
-    pub async fn wait_for(&self, held: &mut ResponseMemory, bytes: usize) {
+    pub async fn wait_for(&self, held: &mut ResponseMemory, bytes: usize, reader: &CloseHandle) {
         held.release();
-        held.awaited = Some(self.hot.take(&held.tenant, bytes).await);
+        let is_slow = reader.write_progress().is_slow(Instant::now());
+        let reservation = if is_slow {
+            self.hot.take_for_slow_reader(&held.tenant, bytes).await
+        } else {
+            self.hot.take(&held.tenant, bytes).await
+        };
+        held.awaited = Some(reservation);
     }
 
     /// Waits until the tenant may build another list.

@@ -21,6 +21,14 @@ pub(super) struct UnreadResponses {
     responses: BTreeMap<u64, UnreadResponse>,
     last_id: u64,
     disconnects: Option<Disconnects>,
+    last_delay: Option<Delay>,
+}
+
+/// A request waited long for memory while `client` held an old response.
+#[derive(Clone, Copy)]
+struct Delay {
+    time: Instant,
+    client: Option<IpAddr>,
 }
 
 struct UnreadResponse {
@@ -119,6 +127,15 @@ impl UnreadResponses {
             .map(|it| it.id)
     }
 
+    /// Records that a request has waited long for memory, if an old response holds some of it.
+    pub(super) fn note_long_wait(&mut self, now: Instant) {
+        let delay = self.old(now).next().map(|it| Delay {
+            time: now,
+            client: it.reader.client(),
+        });
+        self.last_delay = delay.or(self.last_delay);
+    }
+
     /// Closes the connection of a response.
     pub(super) fn disconnect(&mut self, now: Instant, id: u64) {
         let Some(UnreadResponse {
@@ -145,8 +162,9 @@ impl UnreadResponses {
         });
     }
 
-    /// Describes the stalled readers, if some were recently disconnected or if they and the slow
-    /// ones hold a quarter of the pool. A few are normal, because a consumer may pause.
+    /// Describes the stalled readers and the slow ones, if they were recently disconnected, delayed
+    /// others, or hold a quarter of the pool. A few are normal, because a consumer may
+    /// pause.
     pub(super) fn describe_stall(&self, now: Instant, pool_bytes: usize) -> Option<String> {
         let seconds = UNREAD_RESPONSE_TIMEOUT.as_secs();
         let name = |client: Option<IpAddr>| client.map_or("unknown".into(), |it| it.to_string());
@@ -156,6 +174,15 @@ impl UnreadResponses {
                  connections closed: {}, the last one from {}",
                 disconnects.count,
                 name(disconnects.last_client)
+            ));
+        }
+        if let Some(delay) = self.last_delay
+            && now < delay.time + MEMORY_FINDING_LIFETIME
+        {
+            return Some(format!(
+                "slow clients took over {seconds} s to read responses while others waited for \
+                 that memory; the last one was {}",
+                name(delay.client)
             ));
         }
         let mut bytes_by_client = BTreeMap::<Option<IpAddr>, usize>::new();
@@ -242,6 +269,19 @@ mod tests {
         assert!(message.contains("hold 2MiB of the 8MiB"), "{message}");
         unread.remove(id);
         assert_eq!(unread.describe_stall(overdue, POOL_BYTES), None);
+    }
+
+    #[test]
+    fn a_delay_by_a_slow_reader_is_reported_after_its_response_is_read() {
+        let mut unread = UnreadResponses::default();
+        let id = unread.insert(None, 1, CloseHandle::default());
+        let now = Instant::now() + UNREAD_RESPONSE_TIMEOUT;
+        unread.note_long_wait(now);
+        unread.remove(id);
+        let message = unread.describe_stall(now, POOL_BYTES).unwrap();
+        assert!(message.contains("slow clients took"), "{message}");
+        let later = now + MEMORY_FINDING_LIFETIME;
+        assert_eq!(unread.describe_stall(later, POOL_BYTES), None);
     }
 
     #[test]

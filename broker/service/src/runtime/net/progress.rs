@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::runtime::limits::{READER_BYTES_PER_SECOND_MIN, UNREAD_RESPONSE_TIMEOUT};
+use crate::runtime::limits::{
+    READER_BYTES_PER_SECOND_MIN, READING_TIME_MIN, RESPONSE_AGE_MAX, UNREAD_RESPONSE_TIMEOUT,
+};
 
 /// The time for which a connection's writes have waited for its socket.
 ///
@@ -19,15 +21,26 @@ pub(crate) struct WriteProgress {
     pub(crate) transfer_time: Duration,
     /// Past waits that have not yet been followed by enough data.
     unmatched_wait: Duration,
+    /// The end of the last wait of at least [`READING_TIME_MIN`].
+    last_long_wait: Option<Instant>,
 }
 
 impl WriteProgress {
+    /// Whether the client has recently kept a write waiting for long.
+    pub(crate) fn is_slow(&self, now: Instant) -> bool {
+        self.last_long_wait
+            .is_some_and(|it| now < it + RESPONSE_AGE_MAX)
+    }
+
     pub(crate) fn note_blocked(&mut self, now: Instant) {
         self.blocked_since.get_or_insert(now);
     }
 
     pub(crate) fn note_written(&mut self, now: Instant, bytes: usize) {
         if let Some(since) = self.blocked_since.take() {
+            if since + READING_TIME_MIN <= now {
+                self.last_long_wait = Some(now);
+            }
             // Without the cap, one long pause would excuse the delays of later responses.
             let wait = self.unmatched_wait + now.duration_since(since);
             self.unmatched_wait = wait.min(UNREAD_RESPONSE_TIMEOUT);
