@@ -79,8 +79,14 @@ pub trait Disk: Send + Sync + 'static {
     }
     /// Makes the entries of a directory durable (not the contents of the files in it).
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
-    /// Returns the total and free space of the file system that holds the data directory.
+    /// Returns the total and free space of the data directory's file system. If links lead to
+    /// further ones, returns those of the one with the least free space.
     fn space(&self) -> io::Result<DiskSpace>;
+    /// Measures each file system that [`Disk::space`] considers. The data directory's own is first.
+    fn file_systems(&self) -> io::Result<Vec<FileSystem>> {
+        let space = self.space()?;
+        Ok(vec![FileSystem { link: None, space }])
+    }
     /// Only a [`BudgetedDisk`] counts shortages.
     fn descriptor_shortage(&self) -> DescriptorShortage {
         DescriptorShortage::default()
@@ -99,6 +105,14 @@ pub struct DiskSpace {
     pub total_bytes: u64,
     /// Bytes that an unprivileged process can still allocate.
     pub free_bytes: u64,
+}
+
+/// A file system that holds a part of the data directory.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileSystem {
+    /// A symbolic link that leads to it, or `None` for the data directory's own.
+    pub link: Option<PathBuf>,
+    pub space: DiskSpace,
 }
 
 /// An open file. Positions are byte offsets from its start.

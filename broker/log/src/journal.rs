@@ -23,7 +23,7 @@ use crate::planted::{self, Bug};
 use crate::{Disk, DiskFile, LogError, MarkStore, PartitionKey};
 use frame::{BlockHeader, FrameBuilder, HEADER_BYTES};
 use headwater_record::Offset;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -152,11 +152,6 @@ impl Journal {
             shards: journals.collect(),
         };
         Ok((journal, report))
-    }
-
-    /// Returns the partitions for which [`Journal::open`] would replay data. Read-only.
-    pub(crate) fn partitions(disk: &dyn Disk) -> Result<BTreeSet<PartitionKey>, LogError> {
-        replay::partitions(disk, Path::new(JOURNAL_DIR))
     }
 
     /// Returns whether [`Journal::open`] would report lost frames. Read-only.

@@ -5,6 +5,8 @@
 use crate::files::{self, TOPICS_DIR};
 use crate::seed::STAGING_EXTENSION;
 use crate::trash::{Entry, LATER_COPY};
+use std::path::Path;
+use uuid::Uuid;
 
 /// The entries beside `topics` whose absence would be mistaken for a loss, or for a new broker.
 const ROOT_ENTRIES: [&str; 6] = [
@@ -46,6 +48,17 @@ impl PathKind {
             PathKind::Partition => files::is_log_file(name).then_some(PathKind::Leaf),
             PathKind::Leaf => None,
         }
+    }
+}
+
+/// Whether the broker uses `name` in the directory `dir`, which is of this `kind`.
+pub(crate) fn is_own_entry(dir: &Path, kind: PathKind, name: &str) -> bool {
+    match dir.to_str() {
+        Some("journal" | "journal.done" | "marks") => name.starts_with("shard-"),
+        Some("tier") => Uuid::try_parse(name).is_ok(),
+        // Another crate names these files, so only the usual contents of a new disk are excluded.
+        Some("metadata") => name != "lost+found" && !name.starts_with('.'),
+        _ => kind.of_entry(name).is_some(),
     }
 }
 

@@ -61,7 +61,13 @@ impl Tier {
     /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written` or
     /// its copies.
     async fn prune(&self, prefix: &str, just_written: &str, count: usize) -> Result<(), TierError> {
-        let existing = list_all(self.store(), prefix).await?;
+        let mut existing = list_all(self.store(), prefix).await?;
+        // Our keys end in a revision, and perhaps the number of a copy. A foreign file, such as
+        // `.DS_Store`, is neither deleted nor counted.
+        existing.retain(|key| {
+            let name = key.strip_prefix(prefix).unwrap_or(key);
+            name.bytes().all(|it| it.is_ascii_digit() || it == b'-')
+        });
         let surplus = existing.len().saturating_sub(count);
         // The object just written can have the lowest key, if this process was started from older
         // metadata than the bucket has seen. It must be kept even then.

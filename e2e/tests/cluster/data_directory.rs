@@ -5,9 +5,10 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use headwater_e2e::{Broker, BrokerOptions, Tool, free_port, require};
+use headwater_e2e::{Broker, BrokerOptions, SmallDisk, Tool, free_port, require, require_root};
+use headwater_wait::observe;
 
-use crate::fixture::{WAIT, health, remedies, restart};
+use crate::fixture::{WAIT, health, remedies};
 use crate::no_loss::{consume, directory, produce};
 
 fn start_with_records() -> Broker {
@@ -83,8 +84,10 @@ fn an_unmounted_disk_prevents_the_start_and_loses_nothing() {
     let unmounted = disks.path().join("unmounted");
     let mut broker = start_with_records();
     let partition = directory(&broker);
+    let others = ["journal", "marks", "metadata"].map(|it| broker.data_dir().join(it));
     // The partition, its topic, and all topics.
-    for link in partition.ancestors().take(3) {
+    let logs = partition.ancestors().take(3);
+    for link in others.iter().map(PathBuf::as_path).chain(logs) {
         broker.kill();
         move_and_link(link, &mounted);
         fs::rename(&mounted, &unmounted).unwrap();
@@ -107,9 +110,34 @@ fn an_unmounted_disk_prevents_the_start_and_loses_nothing() {
         fs::rename(&unmounted, link).unwrap();
         broker.restart();
         assert_intact(&broker, 3);
-        // At first only the journal knew of the records. From now on, the sync marks do.
-        restart(&mut broker);
     }
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_full_linked_disk_is_named_until_it_has_space() {
+    require_root();
+    let disk = SmallDisk::mount();
+    let mut broker = Broker::start();
+    let link = broker.data_dir().join("topics");
+    assert!(broker.stop().success());
+    let moved = Command::new("mv").arg(&link).arg(disk.path()).status();
+    assert!(moved.unwrap().success());
+    symlink(disk.path().join("topics"), &link).unwrap();
+    fs::write(link.join("accept-link"), "").unwrap();
+    broker.restart();
+
+    let filler = disk.path().join("filler");
+    fs::write(&filler, vec![1; 60 << 20]).unwrap();
+    let report = WAIT.until_blocking("the disk is full", || {
+        observe(health(&broker), |it| it.contains("STORAGE_FULL"))
+    });
+    assert!(report.contains(link.to_str().unwrap()), "{report}");
+    assert!(report.contains("of 64"), "{report}");
+    fs::remove_file(filler).unwrap();
+    WAIT.until_blocking("the disk has space", || {
+        observe(health(&broker), |it| it.contains("healthy"))
+    });
 }
 
 #[test]

@@ -111,20 +111,26 @@ impl Finding {
         }
     }
 
-    /// A finding for unreadable records below the sync mark.
+    /// A finding for damaged records below the sync mark. Its remedy has no command to copy, because
+    /// another copy may be intact. [`DamagedReplica`](super::DamagedReplica) knows whether one is.
     pub fn damage(topic: &str, partition: u32, range: &Range<Offset>) -> Finding {
         let finding = Finding::new(
             FindingReason::DataLoss,
             format!("{topic}/{partition}"),
-            format!("records {} cannot be read", format_range(range)),
+            format!(
+                "this broker's copy of records {} is damaged",
+                format_range(range)
+            ),
         );
         if topic == TopicName::GROUPS {
             return finding.with_remedy(
                 "check the disk and bring all replicas in sync; the partition then repairs itself",
             );
         }
-        let (partition, end) = (partition.to_string(), range.end.to_string());
-        finding.with_arguments([topic, "--partition", &partition, "--before", &end])
+        finding.with_remedy(
+            "check the disk and bring all replicas in sync, which repairs it. Delete no records \
+             while another replica or the tier has them",
+        )
     }
 
     /// Returns the finding for a possible loss of records while the feature level is below
@@ -171,6 +177,6 @@ fn commands(remedy: &str) -> impl Iterator<Item = &str> {
         .filter(|part| part.starts_with("headwater "))
 }
 
-fn format_range(range: &Range<Offset>) -> String {
+pub(super) fn format_range(range: &Range<Offset>) -> String {
     format!("{} to {}", range.start, range.end.get().saturating_sub(1))
 }

@@ -2,6 +2,7 @@
 
 mod clock;
 mod cluster;
+mod damage;
 mod finding;
 mod reason;
 mod recorded;
@@ -12,6 +13,7 @@ mod summary;
 
 pub use clock::{recorded_clock_finding, unrecorded_clock_finding};
 pub use cluster::{ClusterView, cluster_findings};
+pub use damage::DamagedReplica;
 pub use finding::{Finding, Severity};
 pub use reason::FindingReason;
 pub use recorded::loss_finding;

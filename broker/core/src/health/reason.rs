@@ -100,9 +100,10 @@ findings! {
         "unless that is intended, raise their replication factor with `headwater topic edit`";
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced can no longer be read.",
-        "check the disk and bring all replicas in sync, which repairs it. Without an intact \
-         replica, the SDKs can skip this range, but Kafka's consumers stop at it. Move their offsets \
-         past it, or delete it and all older records with `headwater topic delete-records`";
+        "check the disk and bring all replicas in sync, which repairs it. If the tier has the \
+         records, confirm that with `headwater tier verify`. Without an intact copy, the SDKs can \
+         skip this range, but Kafka's consumers stop at it. Move their offsets past it, or delete \
+         it and all older records with `headwater topic delete-records`";
     GroupRecordsLost "GROUP_RECORDS_LOST" Warning,
         "A partition of the groups topic was damaged and had no intact replica. Its coordinator \
          continues without those records, so a group may resume at an earlier commit, or without one.",

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use headwater_log::{
     Disk, DiskGuard, FileCache, GuardLimits, Journal, JournalLimits, JournalReport, LogEnv,
-    LogError, MarkStore, TopicDisposition, Trash, check_mounted,
+    LogError, MarkStore, TopicDisposition, Trash,
 };
 
 use super::storage::Storage;
@@ -184,10 +184,6 @@ pub fn open_logs(
 ) -> Result<OpenedLogs, LogError> {
     let shards = config.shard_count;
     let marks = Arc::new(MarkStore::open(disk.clone(), shards)?);
-    let own_partitions = image
-        .all_partitions()
-        .filter(|(_, it)| it.replicas.contains(&own_id));
-    check_mounted(&**disk, &marks, own_partitions.map(|(key, _)| key))?;
     let (limits, salt) = (config.journal, config.journal_salt);
     let open_journal = || Journal::open(disk.clone(), &marks, shards, limits, salt);
     let (journal, journal_report) = match open_journal() {

@@ -1,6 +1,6 @@
 //! The data directory's state, shared by all its writers: healthy, full or permanently failed.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -216,7 +216,12 @@ impl Storage {
         }
         let free_bytes = self.space().free_bytes;
         if full {
-            tracing::error!(free_bytes, "the disk is full; rejecting produce requests");
+            let link = self.fullest_link().map(|it| it.display().to_string());
+            tracing::error!(
+                free_bytes,
+                link,
+                "the disk is full; rejecting produce requests"
+            );
         } else {
             let share = groups_share(self.limits);
             self.groups_allowance_bytes.store(share, Ordering::Relaxed);
@@ -271,13 +276,19 @@ impl Storage {
         Some(SpaceReservation { storage, bytes })
     }
 
-    /// Returns the size and free space of the data directory's file system; zeros if they are
-    /// unavailable.
+    /// Returns the size and free space of the data directory's fullest file system; zeros if they
+    /// are unavailable.
     pub fn space(&self) -> DiskSpace {
         self.log.disk.space().unwrap_or(DiskSpace {
             total_bytes: 0,
             free_bytes: 0,
         })
+    }
+
+    /// Returns a symbolic link to the fullest file system, unless that is the data directory's own.
+    pub fn fullest_link(&self) -> Option<PathBuf> {
+        let file_systems = self.log.disk.file_systems().ok()?.into_iter();
+        file_systems.min_by_key(|it| it.space.free_bytes)?.link
     }
 
     /// Marks the disk as full after a failed write, regardless of the last check.

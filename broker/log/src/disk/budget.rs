@@ -16,7 +16,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-use super::{Disk, DiskFile, DiskSpace, SyncFailureCallback};
+use super::{Disk, DiskFile, DiskSpace, FileSystem, SyncFailureCallback};
 use bytes::Bytes;
 use handle::Handle;
 use pool::Pool;
@@ -136,6 +136,10 @@ impl Disk for BudgetedDisk {
 
     fn space(&self) -> io::Result<DiskSpace> {
         self.pool.disk.space()
+    }
+
+    fn file_systems(&self) -> io::Result<Vec<FileSystem>> {
+        self.pool.disk.file_systems()
     }
 
     fn descriptor_shortage(&self) -> DescriptorShortage {

@@ -8,15 +8,18 @@
 mod links;
 #[cfg(target_os = "linux")]
 mod linux;
+mod mounts;
+mod space;
 mod syscalls;
 
 use super::release::Unlinked;
-use super::{Disk, DiskFile, DiskSpace, check_path};
+use super::{Disk, DiskFile, DiskSpace, FileSystem, check_path};
 use crate::layout::PathKind;
 use bytes::Bytes;
 use rustix::buffer::spare_capacity;
 use rustix::fs::{FlockOperation, Mode, OFlags};
 use rustix::io::{Errno, retry_on_intr};
+use space::LinkedDevices;
 use std::fs::File;
 use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
@@ -35,21 +38,27 @@ pub struct OsDisk {
     root: PathBuf,
     /// Holds the lock. The kernel releases it when the process exits for any reason.
     lock: Option<File>,
+    linked: LinkedDevices,
 }
 
 impl OsDisk {
     /// Opens a data directory, creating it if absent. Fails with `ResourceBusy` if another process
-    /// has it open. Also fails if a symbolic link hides some of the broker's files, because its
-    /// target is missing.
+    /// has it open. Also fails if a symbolic link seems to lead to a disk that is not mounted.
     pub fn open(root: &Path) -> io::Result<OsDisk> {
         let root = create_root(root)?;
-        links::check_targets(&root, PathKind::Root)?;
+        let links = links::find(&root, PathKind::Root)?;
         let lock = open_file(&root.join(LOCK_FILE), true)?;
         match retry_on_intr(|| rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)) {
-            Ok(()) => Ok(OsDisk {
-                root,
-                lock: Some(lock),
-            }),
+            Ok(()) => {
+                let mut disk = OsDisk {
+                    root,
+                    lock: Some(lock),
+                    linked: LinkedDevices::default(),
+                };
+                mounts::check_and_record(&disk, &links)?;
+                disk.linked = LinkedDevices::of(&disk.root, links)?;
+                Ok(disk)
+            }
             Err(Errno::WOULDBLOCK) => Err(io::Error::new(
                 io::ErrorKind::ResourceBusy,
                 format!(
@@ -68,6 +77,7 @@ impl OsDisk {
         Ok(OsDisk {
             root: create_root(root)?,
             lock: None,
+            linked: LinkedDevices::default(),
         })
     }
 
@@ -194,11 +204,13 @@ impl Disk for OsDisk {
     }
 
     fn space(&self) -> io::Result<DiskSpace> {
-        let stat = retry_on_intr(|| rustix::fs::statvfs(&self.root))?;
-        Ok(DiskSpace {
-            total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
-            free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
-        })
+        let spaces = self.file_systems()?.into_iter().map(|it| it.space);
+        let fullest = spaces.min_by_key(|space| space.free_bytes);
+        Ok(fullest.expect("the root is always measured"))
+    }
+
+    fn file_systems(&self) -> io::Result<Vec<FileSystem>> {
+        self.linked.measure(&self.root)
     }
 }
 

@@ -5,7 +5,7 @@ use crate::files::{self, LOG};
 use crate::layout::is_number;
 use crate::{Disk, DiskFile, LogError, MarkState, MarkStore, PartitionKey};
 use headwater_record::Offset;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -85,28 +85,6 @@ pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogEr
         }
     }
     Ok(false)
-}
-
-/// Returns the partitions for which [`replay`] has data. Read-only.
-pub(super) fn partitions(disk: &dyn Disk, dir: &Path) -> Result<BTreeSet<PartitionKey>, LogError> {
-    let mut partitions = BTreeSet::new();
-    for blocks in list_journals(disk, dir)?.values() {
-        for frame in needed_frames(blocks)?.0 {
-            let (path, file) = blocks
-                .get(frame.block)
-                .expect("the frame was read from one of these blocks");
-            let bytes = read_frame(path, &**file, &frame)?;
-            for item in parse_frame_items(path, frame.position, &bytes)? {
-                if let Item::Run(run) = item {
-                    partitions.insert(run.key);
-                }
-            }
-            for key in &frame.forgotten_partitions {
-                partitions.remove(key);
-            }
-        }
-    }
-    Ok(partitions)
 }
 
 /// Returns the blocks of each journal in `dir`.

@@ -139,3 +139,96 @@ fn quarantine_keeps_the_records_of_the_second_disk() {
         assert_eq!(disks.quarantined_segment(&format!("{TOPIC}/0")), "records");
     }
 }
+
+/// A data directory in which one directory links to a mount point.
+struct Mount {
+    dir: TempDir,
+    link: PathBuf,
+}
+
+impl Mount {
+    fn new(name: &str) -> Mount {
+        let dir = tempfile::tempdir().unwrap();
+        let link = dir.path().join("data").join(name);
+        fs::create_dir_all(link.parent().unwrap()).unwrap();
+        for name in ["mount", "other"] {
+            fs::create_dir_all(dir.path().join(name).join("lost+found")).unwrap();
+        }
+        symlink(dir.path().join("mount"), &link).unwrap();
+        Mount { dir, link }
+    }
+
+    /// Exchanges the disk and the bare mount point.
+    fn toggle(&self) {
+        for (from, to) in [("mount", "old"), ("other", "mount"), ("old", "other")] {
+            fs::rename(self.dir.path().join(from), self.dir.path().join(to)).unwrap();
+        }
+    }
+
+    fn open(&self) -> std::io::Result<()> {
+        OsDisk::open(&self.dir.path().join("data")).map(drop)
+    }
+
+    #[track_caller]
+    fn assert_refused(&self) {
+        let error = self.open().unwrap_err().to_string();
+        let remedy = format!("create the file {}/accept-link", self.link.display());
+        assert!(error.contains(&remedy), "{error}");
+    }
+}
+
+#[test]
+fn every_link_to_an_unmounted_disk_is_refused() {
+    let topic = TOPIC.to_string();
+    for (name, own_entry) in [
+        ("journal", "shard-0-0"),
+        ("journal.done", "shard-0-0"),
+        ("marks", "shard-0"),
+        ("metadata", "log"),
+        ("tier", topic.as_str()),
+        ("topics", topic.as_str()),
+        (&format!("topics/{TOPIC}"), "0"),
+        (&format!("topics/{TOPIC}/0"), SEGMENT),
+    ] {
+        let mount = Mount::new(name);
+        mount.assert_refused();
+        mount.toggle();
+        fs::write(mount.link.join(own_entry), "").unwrap();
+        mount.open().unwrap();
+
+        // The broker itself may empty a directory.
+        fs::remove_file(mount.link.join(own_entry)).unwrap();
+        mount.open().unwrap();
+        // An older release must find nothing new behind the link.
+        assert_eq!(entries(&mount.link), [Path::new("lost+found")]);
+        mount.toggle();
+        mount.assert_refused();
+
+        fs::remove_file(&mount.link).unwrap();
+        mount.open().unwrap();
+    }
+}
+
+#[test]
+fn a_confirmation_applies_to_one_empty_directory() {
+    let mount = Mount::new("journal");
+    let confirmation = mount.link.join("accept-link");
+    fs::write(&confirmation, "").unwrap();
+    mount.open().unwrap();
+    assert!(!confirmation.exists());
+    mount.open().unwrap();
+    mount.toggle();
+    mount.assert_refused();
+}
+
+#[test]
+fn a_linked_disk_is_measured_until_its_link_is_deleted() {
+    let disks = Disks::new(1);
+    let links = || {
+        let file_systems = disks.env.disk.file_systems().unwrap();
+        Vec::from_iter(file_systems.into_iter().map(|it| it.link))
+    };
+    assert_eq!(links(), [None, Some(format!("topics/{TOPIC}").into())]);
+    finish(disks.trash(TopicDisposition::Delete));
+    assert_eq!(links(), [None]);
+}

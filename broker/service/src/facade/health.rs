@@ -1,6 +1,7 @@
 //! Health findings: problems, their causes and their remedies.
 
 mod backlog;
+mod damage;
 mod offline_commands;
 mod open_files;
 mod recovery_point;
@@ -9,7 +10,6 @@ mod tenants;
 mod transactions;
 mod transfers;
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_core::health::{self, ClusterView};
@@ -28,7 +28,6 @@ use crate::runtime::clock::format_timestamp;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason as Reason};
 use crate::runtime::limits::MIB;
-use crate::storage::partition::handle::PartitionHandle;
 use crate::tier::BrokerTier;
 
 /// Maximum number of tier holds (placed by clusters restored from this one) that each get a
@@ -76,18 +75,14 @@ impl Broker {
     pub fn all_findings(&self) -> Vec<Finding> {
         self.findings.resolve(|finding| self.is_resolved(finding));
         let mut findings = self.findings.list();
-        findings.extend(self.damage_findings(&findings));
+        self.explain_damage(&mut findings);
         let data_dir = self.settings.data_dir.display().to_string();
         if let Some(reason) = self.storage.failure() {
             let message = format!("the data directory has failed: {reason}");
-            findings.push(Finding::new(
-                Reason::StorageFailed,
-                data_dir.clone(),
-                message,
-            ));
+            findings.push(Finding::new(Reason::StorageFailed, data_dir, message));
         }
         if self.storage.is_full() {
-            findings.push(self.storage_full_finding(data_dir));
+            findings.push(self.storage_full_finding());
         }
         findings.extend(self.clock_findings());
         match (&self.tier, self.tier_state()) {
@@ -133,24 +128,6 @@ impl Broker {
         findings
     }
 
-    /// Reports the damage that has no finding yet, because replication or a group coordinator has
-    /// met it.
-    fn damage_findings(&self, known: &[Finding]) -> Vec<Finding> {
-        let image = self.image();
-        let finding = |handle: Arc<PartitionHandle>| {
-            let range = handle.published()?.view.damaged().into_iter().next()?;
-            let topic = image
-                .topic_by_id(TopicId(handle.key.topic))?
-                .name
-                .to_string();
-            let new = Finding::damage(&topic, handle.key.index, &range);
-            let is_same = |it: &Finding| it.reason == new.reason && it.subject == new.subject;
-            (!known.iter().any(is_same)).then_some(new)
-        };
-        let handles = self.registry.handles().into_iter();
-        handles.filter_map(finding).collect()
-    }
-
     fn clock_findings(&self) -> impl Iterator<Item = Finding> {
         let image = self.image();
         let recorded = health::recorded_clock_finding(&image, format_timestamp);
@@ -191,7 +168,9 @@ impl Broker {
         self.shared.missing_topics.findings(now_ms, exists)
     }
 
-    fn storage_full_finding(&self, data_dir: String) -> Finding {
+    fn storage_full_finding(&self) -> Finding {
+        let mut directory = self.settings.data_dir.clone();
+        directory.extend(self.storage.fullest_link());
         let (space, limits) = (self.storage.space(), self.storage.limits());
         let whole_mib = |bytes: u64| format_size(bytes >> 20 << 20);
         let message = format!(
@@ -201,7 +180,11 @@ impl Broker {
             format_size(limits.low_bytes),
             format_size(limits.high_bytes),
         );
-        let full = Finding::new(Reason::StorageFull, data_dir, message);
+        let full = Finding::new(
+            Reason::StorageFull,
+            directory.display().to_string(),
+            message,
+        );
         if limits.high_bytes >= space.total_bytes {
             return full.with_remedy(
                 "the disk is smaller than disk_guard.high_water_bytes; lower that setting",

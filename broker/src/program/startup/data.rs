@@ -156,10 +156,13 @@ fn open_all(
     let LockedDirectory {
         disk, mut identity, ..
     } = directory;
-    let space = disk
-        .space()
+    let file_systems = disk
+        .file_systems()
         .with_context(|| format!("measuring the disk of {data_dir}"))?;
-    let guard_limits = settings.disk_guard.limits(space.total_bytes);
+    // One set of limits applies to all disks, so it must fit the smallest.
+    let sizes = file_systems.iter().map(|it| it.space.total_bytes);
+    let disk_bytes = sizes.min().unwrap_or_default();
+    let guard_limits = settings.disk_guard.limits(disk_bytes);
     let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
     guard.release_reserve_if_low()?;
     identity.check_journal()?;
@@ -207,7 +210,7 @@ fn open_all(
     let config = StorageConfig {
         shard_count: settings.storage.shard_count,
         open_files_max: settings.storage.open_files_max,
-        journal: journal_limits(settings, space.total_bytes),
+        journal: journal_limits(settings, disk_bytes),
         journal_salt: rand::random(),
         guard: guard_limits,
     };

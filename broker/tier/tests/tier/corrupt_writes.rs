@@ -91,3 +91,21 @@ fn an_intact_object_of_the_same_revision_needs_no_copy() {
         assert_eq!(fixture.keys(), [kind.key(1)]);
     }
 }
+
+#[test]
+fn foreign_files_outlast_the_old_snapshots() {
+    let fixture = Fixture::new();
+    let foreign = [
+        format!("{CLUSTER}/metadata/.DS_Store"),
+        format!("{}.bak", Kind::Snapshot.key(1)),
+    ];
+    for key in &foreign {
+        block_on(fixture.tier.store().put_if_absent(key, "foreign".into())).unwrap();
+    }
+    for revision in 1..=20 {
+        Kind::Snapshot.put(&fixture, revision, "image").unwrap();
+    }
+    let keys = fixture.keys();
+    assert!(!keys.contains(&Kind::Snapshot.key(1)), "{keys:?}");
+    assert!(foreign.iter().all(|key| keys.contains(key)), "{keys:?}");
+}

@@ -8,7 +8,7 @@ use headwater_wait::observe;
 use tempfile::TempDir;
 
 use super::start_single;
-use crate::fixture::{WAIT, json, remedies, restart, start};
+use crate::fixture::{WAIT, health, json, remedies, restart, start};
 use crate::no_loss::{consume, directory, produce};
 
 const CREATE: &str = "topic create t --partitions 1 --segment-bytes 64KiB";
@@ -183,4 +183,23 @@ fn a_hold_on_a_tier_inside_the_data_directory_is_released() {
     broker.run(&format!("restore --from fs://{from} --data-dir {to}"));
     broker.restart();
     remedies(&broker).apply("TIER_HELD", "tier release");
+}
+
+#[test]
+#[ignore = "needs /dev/shm, and is slow"]
+fn the_remedy_for_a_removed_segment_that_is_in_the_tier_deletes_nothing() {
+    // If the tier shared the data disk, the broker would delete each segment after its upload.
+    let tier = tempfile::tempdir_in("/dev/shm").unwrap();
+    let mut broker = start_single(&[&format!("tier.url=fs://{}", tier.path().display())]);
+    broker.run(CREATE);
+    fill(&broker);
+    wait_for_offset(&broker, "tier_end_offset", 100);
+    let segments = segment_files(&directory(&broker));
+    broker.stop();
+    fs::remove_file(&segments[1]).unwrap();
+    broker.restart();
+    remedies(&broker).printed("DATA_LOSS", "tier verify").run(0);
+    let report = health(&broker);
+    assert!(!report.contains("delete-records"), "{report}");
+    assert_eq!(consume(&broker).len(), 200);
 }

@@ -3,7 +3,6 @@
 
 use super::syscalls;
 use crate::layout::PathKind;
-use crate::links::unreachable_target;
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::{MetadataExt as _, symlink};
@@ -17,29 +16,51 @@ pub(super) fn check_target(path: &Path) -> io::Result<()> {
     if let Ok(target) = fs::read_link(path)
         && let Err(error) = fs::metadata(path)
     {
-        let cause = unreachable_target(&target, &format!("cannot be opened ({error})"));
-        let message = format!("follow {}: {cause}", path.display());
-        return Err(io::Error::other(message));
+        let problem = format!("cannot be opened ({error})");
+        return Err(io::Error::other(describe_unmounted(
+            path, &target, &problem,
+        )));
     }
     Ok(())
 }
 
-/// Fails if one of the broker's own paths below `dir` is a link without a target. Its files would
-/// seem lost, although their disk may only be unmounted.
-pub(super) fn check_targets(dir: &Path, kind: PathKind) -> io::Result<()> {
+/// Describes a link whose files are missing, with the remedy.
+pub(super) fn describe_unmounted(link: &Path, target: &Path, problem: &str) -> String {
+    format!(
+        "follow {}: it is a symbolic link to {}, which {problem}; mount that disk or correct the \
+         link, and start again. Only if the disk is lost, remove the link",
+        link.display(),
+        target.display()
+    )
+}
+
+/// One of the broker's directories that is a symbolic link.
+pub(super) struct Link {
+    pub(super) path: PathBuf,
+    pub(super) kind: PathKind,
+}
+
+/// Returns the broker's linked directories below `dir`. Fails if one of its paths is a link without
+/// a target: the files would seem lost, although their disk may only be unmounted.
+pub(super) fn find(dir: &Path, kind: PathKind) -> io::Result<Vec<Link>> {
+    let mut links = Vec::new();
     // The code that needs an unreadable directory reports it. It may affect only one partition.
     for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         let Some(kind) = kind.of_entry(&entry.file_name().to_string_lossy()) else {
             continue;
         };
         if entry.file_type().is_ok_and(|it| it.is_symlink()) {
-            check_target(&entry.path())?;
+            let path = entry.path();
+            check_target(&path)?;
+            if path.is_dir() {
+                links.push(Link { path, kind });
+            }
         }
         if kind != PathKind::Leaf {
-            check_targets(&entry.path(), kind)?;
+            links.extend(find(&entry.path(), kind)?);
         }
     }
-    Ok(())
+    Ok(links)
 }
 
 /// Renames `from`, so that `to` leads to the same contents even if `from` is a relative link, or a
