@@ -399,6 +399,8 @@ pub const TRUNCATION_SPACE_BYTES_MAX: u64 = 4 << 20;
 pub const CLOCK_JUMP_MAX_MS: u64 = 600_000;
 /// A broker distrusts its wall clock if it starts later than this after the last known time.
 pub const CLOCK_DOWNTIME_MAX_MS: u64 = 24 * 3_600_000;
+/// Corrections of the wall clocks that the metadata keeps apart. Every step of a replica copies them.
+pub const CLOCK_CORRECTIONS_MAX: usize = 8;
 /// Below feature level 14, no command ends a suspicion of the wall clock. It then lasts for this
 /// long, so that an operator can check the clock.
 pub const CLOCK_ANOMALY_PAUSE_MS: u64 = 3_600_000;

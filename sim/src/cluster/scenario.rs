@@ -85,7 +85,7 @@ pub(super) struct Scenario {
     /// Whether all topics have the durability `replicated`.
     pub(super) has_only_unsynced_topics: bool,
     pub(super) has_disasters: bool,
-    /// Whether clocks are wrong by 400 days for a while. All topics then expire by time only.
+    /// Whether clocks are far off for a while. All topics then expire by time only.
     pub(super) has_wrong_clocks: bool,
     pub(super) has_queues: bool,
     /// If set, a small limit for the coordinators' memory. The run then has one queue, and no

@@ -1394,12 +1394,29 @@ pub struct ClockState {
     /// The image's revision at the last confirmation.
     #[prost(uint64, tag = "5")]
     pub confirmed_revision: u64,
-    /// The time of the last confirmation that had a pending error.
-    #[prost(int64, tag = "6")]
-    pub corrected_ms: i64,
-    /// Stored times from before `corrected_ms` may be too early by this much.
-    #[prost(uint64, tag = "7")]
-    pub corrected_error_ms: u64,
+    /// At most 8, oldest first.
+    #[prost(message, repeated, tag = "8")]
+    pub corrections: ::prost::alloc::vec::Vec<ClockCorrection>,
+    /// The time that a broker has reported most recently.
+    #[prost(message, optional, tag = "9")]
+    pub last_report: ::core::option::Option<TimeReport>,
+}
+/// A confirmation of the clocks that had a pending error.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClockCorrection {
+    #[prost(int64, tag = "1")]
+    pub time_ms: i64,
+    /// Stored times from before `time_ms` may be too early by this much.
+    #[prost(uint64, tag = "2")]
+    pub error_ms: u64,
+}
+/// The time in a broker's `ConfirmIncarnation`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TimeReport {
+    #[prost(uint32, tag = "1")]
+    pub broker: u32,
+    #[prost(int64, tag = "2")]
+    pub time_ms: i64,
 }
 /// The events of one broker's clock that an administrator has not cleared.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -5,6 +5,7 @@
 //! `docs/internals/adr/0065-a-wrong-clock-deletes-nothing.md`.
 
 use crate::ids::{BrokerId, Revision};
+use crate::limits::CLOCK_CORRECTIONS_MAX;
 
 /// The way in which a [`ClockEvent`] was detected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +16,7 @@ pub enum ClockAnomaly {
     /// the virtual machine, which stops both clocks until the wall clock is corrected.
     Jump,
     /// The wall clock is behind the last known time, or differs from a time that an administrator
-    /// has just confirmed.
+    /// has just confirmed or another broker has just reported.
     Mismatch,
 }
 
@@ -30,13 +31,38 @@ pub struct ClockEvent {
 impl ClockEvent {
     /// Returns by how much stored times may be too early because of this event.
     ///
-    /// If two readings contradict each other, the earlier one may be the wrong one. A long downtime
-    /// is no contradiction: either both readings are right, or the new one is too late.
+    /// The earlier reading may be the wrong one. That also holds for a long downtime, which looks
+    /// the same as a clock that was behind and was corrected while the broker was stopped.
     pub fn error_ms(self) -> u64 {
-        match self.anomaly {
-            ClockAnomaly::LongDowntime => 0,
-            ClockAnomaly::Jump | ClockAnomaly::Mismatch => self.time_ms.abs_diff(self.expected_ms),
-        }
+        self.time_ms.abs_diff(self.expected_ms)
+    }
+}
+
+/// The time in a broker's [`super::ConfirmIncarnation`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TimeReport {
+    pub broker: BrokerId,
+    pub time_ms: i64,
+}
+
+/// An administrator's confirmation of the clocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClockCorrection {
+    pub time_ms: i64,
+    /// Times that were stored before `time_ms` may be too early by this much.
+    pub error_ms: u64,
+}
+
+impl ClockCorrection {
+    const NONE: ClockCorrection = ClockCorrection {
+        time_ms: i64::MIN,
+        error_ms: 0,
+    };
+
+    /// Makes this correction keep all data that `other` keeps, too.
+    fn absorb(&mut self, other: ClockCorrection) {
+        self.time_ms = self.time_ms.max(other.time_ms);
+        self.error_ms = self.error_ms.saturating_add(other.error_ms);
     }
 }
 
@@ -63,10 +89,10 @@ pub struct ClockState {
     pub pending_error_ms: u64,
     /// The metadata revision at which the findings were last cleared.
     pub confirmed_revision: Revision,
-    /// See [`ClockRepair::corrected_ms`].
-    pub corrected_ms: i64,
-    /// See [`ClockRepair::error_ms`].
-    pub corrected_error_ms: u64,
+    /// At most [`CLOCK_CORRECTIONS_MAX`], oldest first.
+    pub corrections: Vec<ClockCorrection>,
+    /// The most recent report, even if its time is earlier than `time_ms`.
+    pub last_report: Option<TimeReport>,
 }
 
 impl ClockState {
@@ -75,10 +101,42 @@ impl ClockState {
     }
 
     pub fn repair(&self) -> ClockRepair {
-        ClockRepair {
-            may_redate: self.time_ms.is_some(),
-            corrected_ms: self.corrected_ms,
-            error_ms: self.corrected_error_ms,
+        let mut repair = ClockRepair::NONE;
+        repair.may_redate = self.time_ms.is_some();
+        let mut corrections = self.corrections.iter().copied();
+        let [slots @ .., last] = &mut repair.corrections;
+        for (slot, correction) in slots.iter_mut().zip(&mut corrections) {
+            *slot = correction;
+        }
+        corrections.for_each(|it| last.absorb(it));
+        repair
+    }
+
+    pub(crate) fn add_correction(&mut self, new: ClockCorrection) {
+        // The earlier corrections are stored times too, so they may be too early by the new error.
+        for earlier in &mut self.corrections {
+            let latest_ms = earlier.time_ms.saturating_add_unsigned(new.error_ms);
+            earlier.time_ms = latest_ms.min(new.time_ms);
+        }
+        self.corrections.push(new);
+        if self.corrections.len() > CLOCK_CORRECTIONS_MAX {
+            self.merge_cheapest_corrections();
+        }
+    }
+
+    /// Merging two neighbors prolongs the older one's delay by the time between them. The cost is
+    /// the product of both, so a large error from long ago stays apart from recent small ones.
+    fn merge_cheapest_corrections(&mut self) {
+        let neighbors = self.corrections.iter().zip(self.corrections.iter().skip(1));
+        let costs = neighbors.map(|(older, newer)| {
+            u128::from(older.error_ms) * u128::from(newer.time_ms.abs_diff(older.time_ms))
+        });
+        let Some((index, _)) = costs.enumerate().min_by_key(|(_, cost)| *cost) else {
+            return;
+        };
+        let older = self.corrections.remove(index);
+        if let Some(newer) = self.corrections.get_mut(index) {
+            newer.absorb(older);
         }
     }
 }
@@ -90,28 +148,23 @@ pub struct ClockRepair {
     /// clock that is behind, that would make all data look old. So it is allowed only if the
     /// metadata has a time, against which every broker checks its clock.
     pub may_redate: bool,
-    /// The time at which an administrator last confirmed the clocks after a contradiction.
-    pub corrected_ms: i64,
-    /// Times that were stored before `corrected_ms` may be too early by this much.
-    pub error_ms: u64,
+    corrections: [ClockCorrection; CLOCK_CORRECTIONS_MAX],
 }
 
 impl ClockRepair {
     /// Leaves all stored times as they are.
     pub const NONE: ClockRepair = ClockRepair {
         may_redate: false,
-        corrected_ms: 0,
-        error_ms: 0,
+        corrections: [ClockCorrection::NONE; CLOCK_CORRECTIONS_MAX],
     };
 
     /// Returns the time to add to `retention_ms`, so that nothing with a wrong date expires early.
-    /// Once `retention_ms` has passed since the correction, all such data has really expired.
+    /// Once `retention_ms` has passed since a correction, all data from before it has really expired.
     pub fn delay_ms(self, retention_ms: u64, wall_ms: i64) -> u64 {
-        if wall_ms < self.corrected_ms.saturating_add_unsigned(retention_ms) {
-            self.error_ms
-        } else {
-            0
-        }
+        self.corrections
+            .iter()
+            .filter(|it| wall_ms < it.time_ms.saturating_add_unsigned(retention_ms))
+            .fold(0, |sum_ms, it| sum_ms.saturating_add(it.error_ms))
     }
 }
 

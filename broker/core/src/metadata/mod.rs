@@ -39,7 +39,8 @@ mod wire;
 pub use applied::{Applied, BrokerRegistration};
 pub use bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets, count_outside};
 pub use clock::{
-    ClockAnomaly, ClockEvent, ClockFinding, ClockRepair, ClockState, ConfirmClocks, ReportClock,
+    ClockAnomaly, ClockCorrection, ClockEvent, ClockFinding, ClockRepair, ClockState,
+    ConfirmClocks, ReportClock, TimeReport,
 };
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,

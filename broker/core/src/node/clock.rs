@@ -4,15 +4,19 @@
 //!  trusted ── event ──▶ suspect ── ReportClock ──▶ recorded ── ConfirmClocks ──▶ trusted
 //! ```
 //!
+//! A broker that starts long after the last known time begins on [`Probation`] instead of trusted.
+//!
 //! Below feature level 14 the metadata cannot record an event. The suspicion then concerns only
 //! this broker, and ends after it has run for [`CLOCK_ANOMALY_PAUSE_MS`].
 
+mod probation;
 #[cfg(test)]
 mod tests;
 
 use headwater_log::Now;
 use headwater_log::planted::{self, Bug};
 
+use self::probation::{Probation, Verdict};
 use crate::ids::{BrokerId, Revision};
 use crate::limits::{CLOCK_ANOMALY_PAUSE_MS, CLOCK_DOWNTIME_MAX_MS, CLOCK_JUMP_MAX_MS};
 use crate::metadata::{
@@ -25,6 +29,8 @@ pub struct AnomalyDetector {
     /// Wall time at monotonic time 0, by the clock's current setting.
     origin_ms: i64,
     suspicion: Option<Suspicion>,
+    /// `None` while there is a suspicion.
+    probation: Option<Probation>,
     /// `None` until the first call of [`AnomalyDetector::observe`].
     cluster: Option<ClusterClocks>,
 }
@@ -56,6 +62,7 @@ impl AnomalyDetector {
         let mut detector = AnomalyDetector {
             origin_ms: wall_ms,
             suspicion: None,
+            probation: None,
             cluster: None,
         };
         if let Some(last_ms) = last_wall_ms {
@@ -89,6 +96,7 @@ impl AnomalyDetector {
             // any broker has kept running, and it also exists for a broker with an empty disk.
             (None, Some(time_ms)) => {
                 self.suspicion = None;
+                self.probation = None;
                 self.check_downtime(time_ms, now);
             }
             (Some(previous), Some(time_ms)) => {
@@ -97,10 +105,12 @@ impl AnomalyDetector {
             }
         }
         if !records_events {
+            self.probation = None;
             self.suspicion
                 .take_if(|it| now.monotonic_ms >= it.since_ms + CLOCK_ANOMALY_PAUSE_MS);
             return None;
         }
+        self.check_probation(image, broker, now);
         let suspicion = self.suspicion.as_mut()?;
         let event = suspicion.event;
         let mut findings = state.findings.iter();
@@ -112,7 +122,9 @@ impl AnomalyDetector {
     /// dates the records that this one may later expire.
     pub fn is_suspect(&mut self, now: Now) -> bool {
         self.check_jump(now);
-        self.suspicion.is_some() || self.cluster.is_some_and(|it| it.is_suspect)
+        self.suspicion.is_some()
+            || self.probation.is_some()
+            || self.cluster.is_some_and(|it| it.is_suspect)
     }
 
     /// Returns the event of this broker's clock that the metadata does not show.
@@ -129,8 +141,9 @@ impl AnomalyDetector {
     /// next start would then find nothing wrong with it.
     pub fn trusted_wall_ms(&mut self, now: Now) -> i64 {
         self.check_jump(now);
-        self.suspicion
-            .map_or(now.wall_ms, |it| wall_ms_at(it.trusted_origin_ms, now))
+        let origin_ms = self.suspicion.map(|it| it.trusted_origin_ms);
+        let origin_ms = origin_ms.or(self.probation.map(|it| it.trusted_origin_ms));
+        origin_ms.map_or(now.wall_ms, |it| wall_ms_at(it, now))
     }
 
     /// Returns the time to store in the metadata, unless it is suspect or the feature level is too
@@ -138,7 +151,9 @@ impl AnomalyDetector {
     pub fn time_to_report(&mut self, now: Now) -> Option<i64> {
         self.check_jump(now);
         let is_stored = self.cluster.is_some_and(|it| it.records_events);
-        (is_stored && self.suspicion.is_none()).then_some(now.wall_ms)
+        let is_silent =
+            self.suspicion.is_some() || self.probation.is_some_and(Probation::is_silent);
+        (is_stored && !is_silent).then_some(now.wall_ms)
     }
 
     fn check_downtime(&mut self, last_ms: i64, now: Now) {
@@ -147,6 +162,21 @@ impl AnomalyDetector {
             self.suspect(ClockAnomaly::Mismatch, last_ms, now);
         } else if now.wall_ms.abs_diff(last_ms) > CLOCK_DOWNTIME_MAX_MS {
             self.suspect(ClockAnomaly::LongDowntime, last_ms, now);
+        } else if now.wall_ms.abs_diff(last_ms) > CLOCK_JUMP_MAX_MS {
+            self.probation = Some(Probation::new(last_ms, now));
+        }
+    }
+
+    fn check_probation(&mut self, image: &Image, broker: BrokerId, now: Now) {
+        let Some(probation) = &mut self.probation else {
+            return;
+        };
+        match probation.observe(image, broker, now) {
+            Verdict::Pending => {}
+            Verdict::Trusted => self.probation = None,
+            Verdict::Contradicted { expected_ms } => {
+                self.suspect(ClockAnomaly::Mismatch, expected_ms, now);
+            }
         }
     }
 
@@ -154,6 +184,7 @@ impl AnomalyDetector {
     /// Right after a confirmation it is the current time.
     fn check_cluster_time(&mut self, time_ms: i64, is_confirmed: bool, now: Now) {
         self.suspicion.take_if(|it| is_confirmed && it.is_recorded);
+        self.probation.take_if(|_| is_confirmed);
         let differs = now.wall_ms.abs_diff(time_ms) > CLOCK_JUMP_MAX_MS;
         if self.suspicion.is_none() && (is_behind(now, time_ms) || (is_confirmed && differs)) {
             self.suspect(ClockAnomaly::Mismatch, time_ms, now);
@@ -185,6 +216,7 @@ impl AnomalyDetector {
     }
 
     fn suspect(&mut self, anomaly: ClockAnomaly, expected_ms: i64, now: Now) {
+        self.probation = None;
         self.suspicion = Some(Suspicion {
             event: ClockEvent {
                 anomaly,

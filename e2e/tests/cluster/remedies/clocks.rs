@@ -160,7 +160,7 @@ fn a_clock_that_is_ahead_deletes_nothing_across_restarts() {
 
 #[test]
 #[ignore = "needs libfaketime"]
-fn after_a_real_downtime_old_data_expires_once_the_clock_is_confirmed() {
+fn a_clock_that_was_always_behind_and_is_corrected_during_a_stop_deletes_nothing() {
     let clock = FakeClock::new(-400);
     let mut broker = start_with_record_and_group(&clock);
     clock.restart(&mut broker, 0);
@@ -168,10 +168,13 @@ fn after_a_real_downtime_old_data_expires_once_the_clock_is_confirmed() {
     assert_eq!(start_offset(&broker, "t"), Some(0));
 
     confirm_clocks(&broker);
+    restart(&mut broker);
+    wait_for_retention_check(&broker, "second-control", "");
+    assert_eq!(start_offset(&broker, "t"), Some(0));
+    assert!(has_group(&broker));
+
+    broker.run("topic edit t --retention 1s --yes");
     wait_for_start_offset(&broker, "t", |start| start == 1);
-    WAIT.until_blocking("the group expires", || {
-        observe(has_group(&broker), |it| !it)
-    });
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Wall clocks that are wrong by 400 days, and the operator who corrects and confirms them.
+//! Wall clocks that are wrong by hours or by 400 days, and the operator who corrects and confirms them.
 //!
 //! The checks use the true time. No record may be deleted before its retention has passed, and after
 //! the confirmation every record must expire.
@@ -16,6 +16,8 @@ use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::simulation::Simulation;
 
 const ERROR_MS: i64 = 400 * 86_400_000;
+/// Short enough to look like an ordinary downtime.
+const TIME_ZONE_ERROR_MS: i64 = 9 * 3_600_000;
 const POLL_INTERVAL_MS: u64 = 1_000;
 /// Less than the shortest downtime, so that a stopped broker is seen before it starts again.
 const SHUTDOWN_POLL_INTERVAL_MS: u64 = 50;
@@ -67,6 +69,22 @@ impl Simulation {
             self.run_for(0, 5_000);
             self.poll_until("the clocks are trusted", Simulation::confirm_clocks);
         }
+        if self.machines.len() > 1 {
+            self.reboot_into_wrong_time_zone();
+        }
+    }
+
+    fn reboot_into_wrong_time_zone(&mut self) {
+        // Once the delays of the earlier corrections have ended, only the probation protects records.
+        self.run_for(30_000, 35_000);
+        let victims = [self.random_machine()];
+        self.restart_all(&victims);
+        self.shift_clocks(&victims, TIME_ZONE_ERROR_MS);
+        self.poll_until("the wrong time zone is recorded", |it| {
+            it.check.image.clock().is_suspect()
+        });
+        self.set_clocks(&victims, 0);
+        self.poll_until("the clocks are trusted", Simulation::confirm_clocks);
     }
 
     fn run_for(&mut self, min_ms: u64, max_ms: u64) {
@@ -87,6 +105,10 @@ impl Simulation {
         if self.rng.below(3) > 0 {
             self.restart_all(ids);
         }
+        self.shift_clocks(ids, offset_ms);
+    }
+
+    fn shift_clocks(&mut self, ids: &[MachineId], offset_ms: i64) {
         self.note(format_args!(
             "the clocks of {ids:?} are off by {offset_ms} ms"
         ));

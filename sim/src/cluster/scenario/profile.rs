@@ -29,7 +29,7 @@ pub enum Profile {
     Losses,
     /// Brokers lack file descriptors, and have compaction and transactions. Some seeds have a tier.
     Descriptors,
-    /// Wall clocks that are wrong by 400 days, across restarts. Some seeds have a tier.
+    /// Wall clocks that are wrong by hours or by 400 days, across restarts. Some seeds have a tier.
     Clocks,
     /// A tier, compaction, transactions, queues and racks at once. Some seeds also have disasters or a mirror.
     Mixed,

@@ -5,7 +5,7 @@ use headwater_log::PartitionKey;
 use crate::group::testing::{Consumer, join, name, offset, partition, settle, topic_id, topology};
 use crate::group::*;
 use crate::groups_topic::testing::Harness;
-use crate::metadata::{ClockRepair, Image};
+use crate::metadata::{ClockCorrection, ClockState, Image};
 
 const GROUP: &str = "billing";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -253,11 +253,13 @@ fn a_group_that_a_wrong_clock_has_dated_expires_a_week_after_the_confirmation() 
         harness.context.now.wall_ms += offset_ms;
         commit_as_non_member(&mut harness, partition(1, 0), 70).unwrap();
         harness.context.now.wall_ms -= offset_ms;
-        harness.context.clock_repair = ClockRepair {
-            may_redate: true,
-            corrected_ms: harness.context.now.wall_ms,
-            error_ms: if offset_ms < 0 { error_ms } else { 0 },
+        let time_ms = harness.context.now.wall_ms;
+        let clock = ClockState {
+            time_ms: Some(time_ms),
+            corrections: vec![ClockCorrection { time_ms, error_ms }],
+            ..ClockState::default()
         };
+        harness.context.clock_repair = clock.repair();
         let mut exists_after_hours = |hours: u64| {
             (0..hours).for_each(|_| harness.advance(DAY_MS / 24));
             harness.request(GROUP, Request::Describe).is_ok()

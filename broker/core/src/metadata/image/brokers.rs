@@ -298,7 +298,9 @@ impl Image {
             broker.synced_revision = std::mem::replace(&mut broker.confirmed_revision, revision);
         }
         self.clear_last_known(confirm.broker);
-        self.clock.time_ms = self.clock.time_ms.max(confirm.time_ms);
+        if let Some(time_ms) = confirm.time_ms {
+            self.report_time(confirm.broker, time_ms);
+        }
         Ok(Applied::IncarnationConfirmed)
     }
 }

@@ -1,13 +1,21 @@
 //! Records and clears the findings about wall clocks.
 
 use super::Image;
+use crate::ids::BrokerId;
 use crate::limits::{CLEANUP_PAUSE_MS, DISRUPTION_TOKEN_MS};
 use crate::metadata::applied::Applied;
-use crate::metadata::clock::{ClockFinding, ClockState, ConfirmClocks, ReportClock};
+use crate::metadata::clock::{
+    ClockCorrection, ClockFinding, ClockState, ConfirmClocks, ReportClock, TimeReport,
+};
 
 impl Image {
     pub fn clock(&self) -> &ClockState {
         &self.clock
+    }
+
+    pub(super) fn report_time(&mut self, broker: BrokerId, time_ms: i64) {
+        self.clock.time_ms = self.clock.time_ms.max(Some(time_ms));
+        self.clock.last_report = Some(TimeReport { broker, time_ms });
     }
 
     pub(super) fn report_clock(&mut self, report: ReportClock) -> Applied {
@@ -43,11 +51,10 @@ impl Image {
         clock.findings.clear();
         clock.time_ms = Some(confirm.time_ms);
         let error_ms = std::mem::take(&mut clock.pending_error_ms);
-        if error_ms > 0 {
-            clock.corrected_ms = confirm.time_ms;
-            // Data with a long retention may still carry the error of an earlier correction.
-            clock.corrected_error_ms = clock.corrected_error_ms.saturating_add(error_ms);
-        }
+        clock.add_correction(ClockCorrection {
+            time_ms: confirm.time_ms,
+            error_ms,
+        });
         self.cap_deadlines(confirm.time_ms);
         Applied::FindingsCleared
     }

@@ -78,6 +78,7 @@ impl Image {
             // says nothing about the clock of the new cluster.
             clock: ClockState {
                 time_ms: None,
+                last_report: None,
                 ..snapshot.clock
             },
             ..Image::default()

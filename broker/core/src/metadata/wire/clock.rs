@@ -4,7 +4,8 @@ use headwater_conversions::{enumeration, message};
 
 use super::{Proto, WireError};
 use crate::metadata::{
-    ClockAnomaly, ClockEvent, ClockFinding, ClockState, ConfirmClocks, ReportClock,
+    ClockAnomaly, ClockCorrection, ClockEvent, ClockFinding, ClockState, ConfirmClocks,
+    ReportClock, TimeReport,
 };
 use crate::pb::metadata as pb;
 
@@ -14,9 +15,13 @@ message!(ClockState => ClockState {
     event_revision => event_revision,
     pending_error_ms => pending_error_ms,
     confirmed_revision => confirmed_revision,
-    corrected_ms => corrected_ms,
-    corrected_error_ms => corrected_error_ms,
+    corrections => corrections,
+    last_report => last_report,
 });
+
+message!(ClockCorrection => ClockCorrection { time_ms => time_ms, error_ms => error_ms });
+
+message!(TimeReport => TimeReport { broker => broker, time_ms => time_ms });
 
 message!(ClockFinding => ClockFinding {
     broker => broker,

@@ -1,4 +1,5 @@
 use super::*;
+use crate::limits::CLOCK_CORRECTIONS_MAX;
 use crate::metadata::testing::{cluster, incarnation, level_2, peer};
 use crate::metadata::{Applied, ConfirmClocks, ConfirmIncarnation};
 
@@ -45,15 +46,14 @@ impl Broker {
         self.now.monotonic_ms += duration_ms as u64;
         self.now.wall_ms += duration_ms;
         self.observe(image);
-        if let Some(time_ms) = self.detector.time_to_report(self.now) {
-            let confirm = ConfirmIncarnation {
-                broker: self.id,
-                epoch: peer(image, self.id.0).epoch,
-                incarnation: incarnation(9),
-                time_ms: Some(time_ms),
-            };
-            image.apply(&Command::ConfirmIncarnation(confirm)).unwrap();
-        }
+        let confirm = ConfirmIncarnation {
+            broker: self.id,
+            epoch: peer(image, self.id.0).epoch,
+            incarnation: incarnation(9),
+            time_ms: self.detector.time_to_report(self.now),
+        };
+        image.apply(&Command::ConfirmIncarnation(confirm)).unwrap();
+        self.observe(image);
     }
 
     fn jump(&mut self, step_ms: i64, image: &mut Image) {
@@ -95,7 +95,7 @@ fn small_steps_and_a_short_downtime_are_trusted() {
     let (mut image, mut broker) = running_cluster();
     broker.run(100 * DAY_MS, &mut image);
     broker.jump(-9 * MINUTE_MS, &mut image);
-    broker.restart(broker.now.wall_ms + DAY_MS, &mut image);
+    broker.restart(broker.now.wall_ms + 15 * MINUTE_MS, &mut image);
     assert!(!broker.is_suspect());
     assert_eq!(findings(&image), []);
 }
@@ -125,7 +125,6 @@ fn a_restart_right_after_the_confirmation_raises_no_new_finding() {
     confirm_all(&mut image, later_ms);
     broker.restart(later_ms, &mut image);
     assert!(!broker.is_suspect());
-    assert_eq!(broker.detector.repair().delay_ms(1, later_ms), 0);
 }
 
 #[test]
@@ -142,18 +141,109 @@ fn a_running_cluster_vouches_for_a_long_downtime_and_exposes_a_new_brokers_clock
 }
 
 #[test]
-fn a_clock_that_is_hours_ahead_is_noticed_by_the_other_brokers() {
+fn a_broker_that_starts_hours_ahead_in_a_running_cluster_expires_nothing_and_is_named() {
     let (mut image, mut first) = running_cluster();
-    let mut ahead = Broker::start(2, START_MS + 8 * HOUR_MS, Some(START_MS), &mut image);
+    let mut ahead = Broker::start(2, START_MS + 9 * HOUR_MS, Some(START_MS), &mut image);
+    ahead.restart(ahead.now.wall_ms, &mut image);
+    assert!(ahead.is_suspect());
     ahead.run(MINUTE_MS, &mut image);
     first.run(MINUTE_MS, &mut image);
-    ahead.observe(&mut image);
     assert!(ahead.is_suspect());
+    ahead.observe(&mut image);
+    assert_eq!(findings(&image), [(2, ClockAnomaly::Mismatch)]);
 
     confirm_all(&mut image, first.now.wall_ms);
     first.observe(&mut image);
     ahead.observe(&mut image);
     assert_eq!(findings(&image), [(2, ClockAnomaly::Mismatch)]);
+}
+
+#[test]
+fn before_the_first_report_the_data_directory_exposes_a_clock_that_is_hours_ahead() {
+    let mut image = cluster(3);
+    let mut ahead = Broker::start(2, START_MS + 9 * HOUR_MS, Some(START_MS), &mut image);
+    ahead.restart(ahead.now.wall_ms, &mut image);
+    assert!(ahead.is_suspect());
+}
+
+#[test]
+fn time_without_a_quorum_does_not_end_a_probation() {
+    let (mut image, _) = running_cluster();
+    let mut ahead = Broker::start(2, START_MS + 9 * HOUR_MS, None, &mut image);
+    ahead.now.monotonic_ms += DAY_MS as u64;
+    ahead.now.wall_ms += DAY_MS;
+    ahead.observe(&mut image);
+    assert!(ahead.is_suspect());
+}
+
+#[test]
+fn after_hours_of_downtime_the_brokers_compare_their_clocks_before_anything_expires() {
+    for offsets_ms in [[0, 0], [9 * HOUR_MS, 0], [0, 9 * HOUR_MS]] {
+        let (mut image, _) = running_cluster();
+        let mut brokers = [1, 2].map(|id| {
+            let wall_ms = START_MS + 5 * HOUR_MS + offsets_ms[id as usize - 1];
+            Broker::start(id, wall_ms, Some(START_MS), &mut image)
+        });
+        let do_agree = offsets_ms == [0, 0];
+        for index in [0, 1, 0, 1, 0, 1] {
+            brokers[index].run(MINUTE_MS, &mut image);
+            assert!(do_agree || brokers[index].is_suspect(), "{offsets_ms:?}");
+        }
+        assert_eq!(findings(&image).is_empty(), do_agree);
+        assert!(brokers.iter_mut().all(|it| it.is_suspect() != do_agree));
+    }
+}
+
+#[test]
+fn a_broker_without_a_witness_trusts_its_clock_after_hours_of_downtime() {
+    let mut single = Broker::start(1, START_MS + DAY_MS, Some(START_MS), &mut cluster(1));
+    assert!(!single.is_suspect());
+
+    let (mut image, mut broker) = running_cluster();
+    broker.restart(START_MS + DAY_MS, &mut image);
+    for _ in 0..3 {
+        assert!(broker.is_suspect());
+        broker.run(MINUTE_MS, &mut image);
+    }
+    assert!(!broker.is_suspect());
+}
+
+#[test]
+fn a_correction_delays_expiry_equally_whether_the_broker_runs_or_is_stopped() {
+    for correct in [
+        Broker::jump,
+        |it: &mut Broker, step_ms, image: &mut Image| {
+            it.restart(it.now.wall_ms + step_ms, image);
+        },
+    ] {
+        let (mut image, mut broker) = running_cluster();
+        correct(&mut broker, 30 * DAY_MS, &mut image);
+        let now_ms = broker.now.wall_ms;
+        confirm_all(&mut image, now_ms);
+        let delay_ms = image.clock().repair().delay_ms(DAY_MS as u64, now_ms);
+        assert_eq!(delay_ms, 30 * DAY_MS as u64);
+    }
+}
+
+#[test]
+fn an_old_error_delays_only_the_data_that_is_old_enough_to_carry_it() {
+    let (mut image, mut broker) = running_cluster();
+    let mut jump_and_wait = |step_ms, wait_ms, image: &mut Image| {
+        broker.jump(step_ms, image);
+        confirm_all(image, broker.now.wall_ms);
+        broker.observe(image);
+        broker.run(wait_ms, image);
+        broker.now.wall_ms
+    };
+    jump_and_wait(ERROR_MS, 30 * DAY_MS, &mut image);
+    for count in 1..=3 * CLOCK_CORRECTIONS_MAX as i64 {
+        let now_ms = jump_and_wait(11 * MINUTE_MS, MINUTE_MS, &mut image);
+        let repair = image.clock().repair();
+        let delay_ms = |retention_ms: i64| repair.delay_ms(retention_ms as u64, now_ms) as i64;
+        assert_eq!(delay_ms(DAY_MS), count * 11 * MINUTE_MS);
+        assert_eq!(delay_ms(60 * DAY_MS), ERROR_MS + count * 11 * MINUTE_MS);
+        assert!(image.clock().corrections.len() <= CLOCK_CORRECTIONS_MAX);
+    }
 }
 
 #[test]
@@ -209,5 +299,5 @@ fn below_the_feature_level_each_start_with_a_wrong_clock_waits_for_an_hour() {
     assert!(broker.is_suspect());
     broker.run(MINUTE_MS, &mut image);
     assert!(!broker.is_suspect());
-    assert_eq!(image, level_2());
+    assert_eq!(image.clock(), level_2().clock());
 }
