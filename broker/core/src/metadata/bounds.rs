@@ -90,6 +90,7 @@ impl OffsetBounds {
             (found == epoch).then_some(own_end.min(recorded_end))
         };
         let agreed = recorded.iter().rev().find_map(common_end);
+        let agreed = agreed.unwrap_or_else(|| committed.min(self.abandoned_start(log_epochs)));
         // If a gap was recorded in a later epoch than the log's last one, the replica has missed
         // that loss. The replica may still hold records at the gap's offsets and regard them as
         // committed, but the partition has given them up. So the log agrees only up to the first
@@ -100,7 +101,19 @@ impl OffsetBounds {
             .iter()
             .find(is_missed)
             .map_or(end, |gap| gap.start);
-        agreed.unwrap_or(committed).min(missed_start).min(end)
+        agreed.min(missed_start).min(end)
+    }
+
+    /// Call this for a log that shares no epoch with the metadata. Its first epoch may lie between
+    /// two recorded ones, which shows that a loss has given up the records of that epoch. Returns
+    /// that epoch's start in this case, and else the highest offset.
+    fn abandoned_start(&self, log_epochs: &Epochs) -> Offset {
+        let recorded = || self.epochs.entries().iter().map(|(epoch, _)| *epoch);
+        let is_skipped = |epoch| recorded().any(|it| it < epoch) && recorded().any(|it| it > epoch);
+        match log_epochs.entries().first() {
+            Some(&(epoch, start)) if is_skipped(epoch) => start,
+            _ => Offset::MAX,
+        }
     }
 }
 

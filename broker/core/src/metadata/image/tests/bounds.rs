@@ -339,6 +339,8 @@ fn a_log_counts_as_far_as_it_agrees_with_the_recorded_epochs() {
         // The second log also predates the gap of epoch 2, so it counts only up to the gap's start.
         (&[(3, 15)], 19, 17),
         (&[(1, 0)], 19, 8),
+        // The recorded epochs go from 4 to 6, so a loss has given up all records of epoch 5.
+        (&[(5, 16)], 19, 16),
     ];
     for (log_epochs, end, expected) in cases {
         let agreed = bounds.agreed_end(&epochs(log_epochs), Offset::new(end), Offset::new(17));
