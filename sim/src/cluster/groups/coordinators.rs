@@ -132,7 +132,9 @@ impl Simulation {
                 }
                 Lookup::Respond(result) => return self.respond_to_group_call(call, result, now_ms),
             };
-            if !self.prepare_route(broker, &image, route) {
+            if !self.prepare_route(broker, &image, route)
+                || self.fails_confirmation(&image, partition, request)
+            {
                 return self.respond_to_group_call(call, unavailable, now_ms);
             }
         }
@@ -147,6 +149,29 @@ impl Simulation {
         coordinators.slot(partition).calls.insert(ticket, call);
         coordinators.push(partition, input);
         self.wake_coordinator(broker, partition);
+    }
+
+    /// Whether a broker with this image must not serve the request. Before a real broker returns
+    /// stable offsets, it confirms through the quorum that its metadata is current. So a deposed
+    /// coordinator never returns them, even while it holds its lease.
+    pub(in crate::cluster) fn fails_confirmation(
+        &self,
+        image: &Image,
+        partition: PartitionIdx,
+        request: &group::Request,
+    ) -> bool {
+        let requires_stable = matches!(
+            request,
+            group::Request::FetchOffsets {
+                requires_stable: true,
+                ..
+            }
+        );
+        let leader_epoch = |image: &Image| {
+            let key = coordinator::partition_key(image, partition)?;
+            Some(image.partition(key)?.leader_epoch)
+        };
+        requires_stable && leader_epoch(image) < leader_epoch(&self.check.image)
     }
 
     /// Returns whether the route is ready. Otherwise proposes the next command that it needs.

@@ -212,23 +212,11 @@ impl Simulation {
                 transaction::look_up(&image, name)
                     .is_ok_and(|route| self.prepare_route(id, &image, route))
             }
-            // Like a real broker, confirm through the quorum that the metadata is current before
-            // returning stable offsets.
-            Target::Group(
-                group,
-                group::Request::FetchOffsets {
-                    requires_stable: true,
-                    ..
-                },
-            ) => {
+            Target::Coordinator(..) => true,
+            Target::Group(group, request) => {
                 let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
-                let leader_epoch = |image: &Image| {
-                    let key = coordinator::partition_key(image, partition)?;
-                    Some(image.partition(key)?.leader_epoch)
-                };
-                leader_epoch(&image) >= leader_epoch(&self.check.image)
+                !self.fails_confirmation(&image, partition, request)
             }
-            Target::Coordinator(..) | Target::Group(..) => true,
         };
         is_ready && target.server(&image).and_then(|it| self.machine_of(it)) == Some(id)
     }
