@@ -1400,6 +1400,9 @@ pub struct ClockState {
     /// The time that a broker has reported most recently.
     #[prost(message, optional, tag = "9")]
     pub last_report: ::core::option::Option<TimeReport>,
+    /// The earliest `time_ms` among the events of `findings` in which it is before `expected_ms`.
+    #[prost(int64, optional, tag = "10")]
+    pub earliest_behind_ms: ::core::option::Option<i64>,
 }
 /// A confirmation of the clocks that had a pending error.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

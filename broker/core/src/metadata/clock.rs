@@ -29,7 +29,7 @@ pub struct ClockEvent {
 }
 
 impl ClockEvent {
-    /// Returns by how much stored times may be too early because of this event.
+    /// Returns the distance between the two times, by which stored times may be too early.
     ///
     /// The earlier reading may be the wrong one. That also holds for a long downtime, which looks
     /// the same as a clock that was behind and was corrected while the broker was stopped.
@@ -87,6 +87,8 @@ pub struct ClockState {
     pub event_revision: Revision,
     /// The largest [`ClockEvent::error_ms`] among the events of `findings`.
     pub pending_error_ms: u64,
+    /// The earliest reading among the events of `findings` in which a clock was behind.
+    pub earliest_behind_ms: Option<i64>,
     /// The metadata revision at which the findings were last cleared.
     pub confirmed_revision: Revision,
     /// At most [`CLOCK_CORRECTIONS_MAX`], oldest first.
@@ -98,6 +100,27 @@ pub struct ClockState {
 impl ClockState {
     pub fn is_suspect(&self) -> bool {
         !self.findings.is_empty()
+    }
+
+    pub(crate) fn add_pending_error(&mut self, event: ClockEvent) {
+        self.pending_error_ms = self.pending_error_ms.max(event.error_ms());
+        if event.time_ms < event.expected_ms {
+            let earliest_ms = self.earliest_behind_ms.get_or_insert(event.time_ms);
+            *earliest_ms = event.time_ms.min(*earliest_ms);
+        }
+    }
+
+    /// Returns by how much stored times may be too early because of the pending events.
+    ///
+    /// After a start, the expected time is the last known one, which lacks the downtime. A clock
+    /// that is behind can therefore be further behind than its event shows. The only certain upper
+    /// bound of the true time at the event is `confirmed_ms`.
+    pub(crate) fn take_pending_error_ms(&mut self, confirmed_ms: i64) -> u64 {
+        let measured_ms = std::mem::take(&mut self.pending_error_ms);
+        match self.earliest_behind_ms.take() {
+            Some(ms) if ms < confirmed_ms => measured_ms.max(confirmed_ms.abs_diff(ms)),
+            _ => measured_ms,
+        }
     }
 
     pub fn repair(&self) -> ClockRepair {

@@ -38,7 +38,7 @@ impl Image {
             }
         }
         self.clock.event_revision = self.next_revision();
-        self.clock.pending_error_ms = self.clock.pending_error_ms.max(event.error_ms());
+        self.clock.add_pending_error(event);
         Applied::ClockReported
     }
 
@@ -50,7 +50,7 @@ impl Image {
         let clock = &mut self.clock;
         clock.findings.clear();
         clock.time_ms = Some(confirm.time_ms);
-        let error_ms = std::mem::take(&mut clock.pending_error_ms);
+        let error_ms = clock.take_pending_error_ms(confirm.time_ms);
         clock.add_correction(ClockCorrection {
             time_ms: confirm.time_ms,
             error_ms,

@@ -14,6 +14,7 @@ message!(ClockState => ClockState {
     findings => findings,
     event_revision => event_revision,
     pending_error_ms => pending_error_ms,
+    earliest_behind_ms => earliest_behind_ms,
     confirmed_revision => confirmed_revision,
     corrections => corrections,
     last_report => last_report,

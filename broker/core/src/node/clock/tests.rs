@@ -226,6 +226,36 @@ fn a_correction_delays_expiry_equally_whether_the_broker_runs_or_is_stopped() {
 }
 
 #[test]
+fn the_delay_covers_the_downtime_before_a_start_with_a_clock_that_is_behind() {
+    let downtime_ms = 5 * HOUR_MS;
+    // Each list has the clock's offsets at successive starts.
+    for offsets_ms in [
+        vec![-ERROR_MS, 0],
+        vec![-6 * HOUR_MS, 0],
+        vec![DAY_MS, -ERROR_MS, -DAY_MS, DAY_MS, 0],
+    ] {
+        let (mut image, mut broker) = running_cluster();
+        let mut true_ms = START_MS;
+        for offset_ms in &offsets_ms {
+            true_ms += downtime_ms;
+            broker.restart(true_ms + offset_ms, &mut image);
+        }
+        confirm_all(&mut image, true_ms);
+        let error_ms = offsets_ms.iter().min().unwrap().unsigned_abs();
+        let delay_ms = image.clock().repair().delay_ms(DAY_MS as u64, true_ms);
+        assert!(delay_ms >= error_ms, "{delay_ms} for {offsets_ms:?}");
+
+        // A later correction does not inherit that error.
+        broker.observe(&mut image);
+        broker.run(DAY_MS, &mut image);
+        broker.jump(HOUR_MS, &mut image);
+        confirm_all(&mut image, broker.now.wall_ms);
+        let latest = image.clock().corrections.last().unwrap();
+        assert_eq!(latest.error_ms, HOUR_MS as u64);
+    }
+}
+
+#[test]
 fn an_old_error_delays_only_the_data_that_is_old_enough_to_carry_it() {
     let (mut image, mut broker) = running_cluster();
     let mut jump_and_wait = |step_ms, wait_ms, image: &mut Image| {
