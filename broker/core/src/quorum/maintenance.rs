@@ -15,6 +15,9 @@ use crate::metadata::{
     AdminState, Broker, Command, EncodedCommand, Image, MetadataError, OUTCOMES_LEVEL, SAFETY_LEVEL,
 };
 
+/// The longest time for which a deposed leader continues to lead.
+pub(super) const DEPOSED_LEADER_MS_MAX: u64 = QUORUM_ELECTION_TIMEOUT_MS_MAX;
+
 impl Quorum {
     /// Returns the send time of this broker's latest message that the quorum has certainly
     /// received. If this broker is the leader, a majority of the voters must have received the
@@ -94,17 +97,17 @@ impl Quorum {
 
     /// Returns a time T such that every entry committed before T is applied on this broker.
     ///
-    /// A follower's leader may already have been deposed without knowing it. A deposed leader
-    /// notices within [`QUORUM_ELECTION_TIMEOUT_MS_MAX`], so a follower subtracts that much from
-    /// the time at which it had caught up.
+    /// A follower's leader may already have been deposed without knowing it. Its successor can
+    /// commit at once, as after a transfer, so a follower subtracts all of
+    /// [`DEPOSED_LEADER_MS_MAX`] from the time at which it had caught up.
     pub(super) fn fresh_as_of_ms(&self, context: &Context) -> Option<u64> {
         match &self.role {
             _ if self.image.is_diverged() => None,
             Role::Leader(_) if !self.is_leader_up_to_date() => None,
             Role::Leader(_) => self.confirmed_ms(context),
-            Role::Follower | Role::Candidate(_) => self
-                .caught_up_ms?
-                .checked_sub(QUORUM_ELECTION_TIMEOUT_MS_MAX),
+            Role::Follower | Role::Candidate(_) => {
+                self.caught_up_ms?.checked_sub(DEPOSED_LEADER_MS_MAX)
+            }
         }
     }
 

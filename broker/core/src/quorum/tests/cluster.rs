@@ -12,6 +12,7 @@ use crate::lease;
 use crate::metadata::{
     AdminState, AllocateProducerIds, Command, FEATURE_LEVEL, FormCluster, RegisterBroker,
 };
+use crate::quorum::maintenance::DEPOSED_LEADER_MS_MAX;
 
 const STEP_MS: u64 = 10;
 
@@ -607,7 +608,11 @@ impl Cluster {
                 "broker {broker} has no recent confirmation"
             );
             assert!(self.has_lease(broker), "broker {broker} has no lease");
-            assert!(status.fresh_as_of_ms.unwrap() + 3_000 > self.now_ms);
+            let caught_up_ms = status.fresh_as_of_ms.unwrap() + DEPOSED_LEADER_MS_MAX;
+            assert!(
+                caught_up_ms + 1_000 > self.now_ms,
+                "broker {broker} has not caught up recently"
+            );
         }
     }
 }
