@@ -15,8 +15,10 @@ use crate::metadata::{
     AdminState, Broker, Command, EncodedCommand, Image, MetadataError, OUTCOMES_LEVEL, SAFETY_LEVEL,
 };
 
-/// The longest time for which a deposed leader continues to lead.
-pub(super) const DEPOSED_LEADER_MS_MAX: u64 = QUORUM_ELECTION_TIMEOUT_MS_MAX;
+/// The longest time, by a follower's clock, for which a deposed leader continues to lead. The leader
+/// steps down after [`QUORUM_ELECTION_TIMEOUT_MS_MAX`] by its own clock. The follower's clock may run
+/// a fifth faster, which is the difference that a [`lease`] tolerates.
+pub(super) const DEPOSED_LEADER_MS_MAX: u64 = QUORUM_ELECTION_TIMEOUT_MS_MAX * 6 / 5;
 
 impl Quorum {
     /// Returns the send time of this broker's latest message that the quorum has certainly

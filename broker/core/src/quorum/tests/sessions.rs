@@ -110,3 +110,27 @@ fn after_a_transfer_the_old_leader_is_not_fenced_before_its_lease_expires() {
     }
     assert_eq!(elapsed_ms, QUORUM_SESSION_MS);
 }
+
+#[test]
+fn a_deposed_leaders_follower_with_a_fast_clock_claims_no_metadata_that_it_lacks() {
+    let mut script = Script::stable(4);
+    // The clock of broker 4 stands still until the loop below.
+    let deposed_at_ms = script.status(4).confirmed_ms.unwrap();
+    assert!(script.resign(1));
+    script.advance(1, 0);
+    let timeout_now = script.in_flight.pop_back().unwrap();
+    script.receive(timeout_now);
+    script.deliver(&[2, 3]);
+    assert!(script.status(3).applied_index > script.status(4).applied_index);
+
+    for _ in 0..QUORUM_ELECTION_TIMEOUT_MS_MAX / QUORUM_HEARTBEAT_MS {
+        script.advance(4, QUORUM_HEARTBEAT_MS * 6 / 5);
+        script.run(&[1, 4], QUORUM_HEARTBEAT_MS);
+    }
+    // This append echoes the response to the last heartbeat before broker 1 steps down.
+    script.write(1);
+    script.deliver(&[1, 4]);
+    assert_eq!(script.status(4).fresh_as_of_ms, Some(deposed_at_ms));
+    script.advance(1, 1);
+    assert!(!script.is_leader(1));
+}
