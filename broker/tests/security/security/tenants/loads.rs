@@ -12,7 +12,7 @@ use kafka_protocol::protocol::StrBytes;
 use super::*;
 
 pub(super) const LARGE_BYTES: usize = 900_000;
-const WORKERS: usize = 16;
+pub(super) const WORKERS: usize = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Protocol {

@@ -4,7 +4,7 @@
 use headwater_api_tests::queues::{acknowledge_request, declare_request};
 use v1::queue_service_client::QueueServiceClient;
 
-use super::loads::{Client, Protocol, first_batch};
+use super::loads::{Client, Protocol, WORKERS, first_batch};
 use super::*;
 
 /// Settings that leave the broker little memory above its minimum.
@@ -51,7 +51,10 @@ async fn producers_leave_space_and_keep_their_state_over_a_restart() {
             .await
     };
     assert_eq!(send_first(&site).await, Ok(0));
-    assert!((50..200).contains(&site.add_producers(Protocol::Kafka, 200, 50).await));
+    let admitted = site.add_producers(Protocol::Kafka, 200, 50).await;
+    // When the memory runs out, each worker's producer may have been admitted to only some partitions.
+    let admitted_min = 50 - WORKERS;
+    assert!((admitted_min..200).contains(&admitted), "{admitted}");
     assert_warned(&site, "idempotent producers").await;
     site.process.kill_and_restart();
     assert_eq!(send_first(&site).await, Ok(0));
