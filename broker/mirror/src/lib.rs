@@ -13,6 +13,7 @@ mod error;
 mod fetcher;
 pub mod group_id;
 mod host;
+pub mod inventory;
 pub mod limits;
 mod links;
 mod mirrors;
