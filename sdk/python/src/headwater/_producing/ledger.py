@@ -94,7 +94,7 @@ class Ledger:
         return flush_error(groups, sum(group.count for group in groups), pending_count)
 
     def _forget_inherited(self, failures: Failures) -> None:
-        """After a fork, the child has a new `failures` object. It forgets the earlier failures, which its parent reports."""
+        """After a fork, the child has a new `failures` object. Its parent reports the failures from before."""
         if failures is not self._failures:
             self._failures = failures
             self._groups = {}
