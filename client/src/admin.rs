@@ -27,9 +27,11 @@ pub use findings::{RecordedFinding, RecordedFindings};
 pub use gaps::TopicGaps;
 pub use groups::ResetTo;
 pub use mirrors::{
-    Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
-    PromoteOptions, Promotion, TopicReadOnly,
+    Mirror, MirrorConfig, MirrorCounts, MirrorCoverage, MirrorInventory, MirrorItem, MirrorState,
+    MirrorSubject, MirrorVerification, MirroredPartition, MirroredTopic, PromoteOptions, Promotion,
+    SourcePartition, TopicReadOnly, UncomparedOffsets, VerifiedPartition,
 };
+pub use mirrors::{ReversalPlan, ReversalStep, UncopiedOffsets};
 pub use operations::ResumedCleanup;
 pub use queues::{Queue, QueuePartition, QueueSettings, Redrive, RedriveOptions};
 pub use security_options::{ClaimMapping, SecurityOptions};

@@ -176,10 +176,12 @@ mod wire;
 
 pub use admin::{
     Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ExtendedTopic, ExtendedTopicConfig,
-    Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
-    NamedBroker, PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, RecordedFinding,
+    Mirror, MirrorConfig, MirrorCounts, MirrorCoverage, MirrorInventory, MirrorItem, MirrorState,
+    MirrorSubject, MirrorVerification, MirroredPartition, MirroredTopic, NamedBroker,
+    PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, RecordedFinding,
     RecordedFindings, Redrive, RedriveOptions, ReplicationTransport, ResetTo, ResumedCleanup,
-    RetentionPreview, SecurityOptions, TopicGaps, TopicReadOnly,
+    RetentionPreview, ReversalPlan, ReversalStep, SecurityOptions, SourcePartition, TopicGaps,
+    TopicReadOnly, UncomparedOffsets, UncopiedOffsets, VerifiedPartition,
 };
 pub use client::Client;
 pub use config::{

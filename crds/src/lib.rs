@@ -13,6 +13,7 @@ mod conditions;
 mod group;
 mod limits;
 mod mirror;
+mod mirror_login;
 mod names;
 mod pod;
 mod quantity;
@@ -39,9 +40,10 @@ pub use group::{
 };
 pub use limits::BROKERS_MAX;
 pub use mirror::{
-    Mirror, MirrorAcls, MirrorSource, MirrorSpec, MirrorStatus, NameFilter, PROMOTED, Promote,
-    PromotionStatus, SourceSasl, SourceTls, TopicCounts,
+    CoverageCounts, InventoryStatus, Mirror, MirrorAcls, MirrorSource, MirrorSpec, MirrorStatus,
+    NameFilter, PROMOTED, Promote, PromotionStatus, SourceSasl, SourceTls, TopicCounts,
 };
+pub use mirror_login::{SourceMskIam, SourceOAuth};
 pub use names::{
     CHECK_INTERVAL, CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, INTERNAL_TLS_ANNOTATION,
     LEASE_SELECTOR, RECOVER_QUORUM_ANNOTATION, TOPIC_FINALIZER, VERSION, admin_account_name,

@@ -17,6 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{BOOTSTRAP_SERVERS_MAX, MIRROR_PATTERNS_MAX, MIRROR_TEXT_CHARS_MAX};
+use crate::mirror_login::{SourceMskIam, SourceOAuth};
 use crate::quantity::ConfigText;
 use crate::security::HOST_AND_PORT;
 use crate::settings::{AMOUNT_MAX, SIZE};
@@ -64,6 +65,9 @@ pub const PROMOTED: &str = "Promoted";
 )]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
+    validation = Rule::new("[has(self.source.sasl), has(self.source.oauth), has(self.source.mskIam)].filter(it, it).size() <= 1").message("spec.source: set only one of sasl, oauth and mskIam"),
+    validation = Rule::new("!has(self.source.mskIam) || has(self.source.tls)").message("spec.source.mskIam needs TLS: add tls: {}"),
+    validation = Rule::new("!has(self.source.mskIam) || has(self.source.mskIam.credentialsSecret) != self.source.mskIam.useBrokerIdentity").message("spec.source.mskIam: set either credentialsSecret or useBrokerIdentity"),
     validation = Rule::new("!has(self.promote) || size(self.promote.topics) > 0").message("spec.promote.topics is empty: name the topics, or * for all"),
     validation = Rule::new("!has(self.topics) || size(self.topics.include) > 0").message("spec.topics.include is empty: name the topics, or * for all")
 )]
@@ -123,6 +127,12 @@ pub struct MirrorSource {
     /// A login with a password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sasl: Option<SourceSasl>,
+    /// A login with an OAuth token, which the brokers obtain for client credentials.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oauth: Option<SourceOAuth>,
+    /// A login to Amazon MSK with IAM. It needs `tls`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub msk_iam: Option<SourceMskIam>,
 }
 
 /// The certificates for connections to a source.
@@ -218,6 +228,9 @@ pub struct MirrorStatus {
     /// The number of topics in each state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topics: Option<TopicCounts>,
+    /// The selected topics, partitions, groups and queues, compared with the source.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inventory: Option<InventoryStatus>,
     /// The number of offsets that remain to be copied. Unset if it is unknown for any partition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lag: Option<i64>,
@@ -252,6 +265,30 @@ pub struct TopicCounts {
     pub failed: i32,
     /// Topics that are writable.
     pub promoted: i32,
+}
+
+/// The counts of a mirror's inventory. `headwater mirror describe` lists the items.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct InventoryStatus {
+    /// The selected topics.
+    pub topics: CoverageCounts,
+    /// The partitions of those topics.
+    pub partitions: CoverageCounts,
+    /// The selected groups.
+    pub groups: CoverageCounts,
+    /// The selected queues.
+    pub queues: CoverageCounts,
+}
+
+/// The number of items of one kind, by the result of their comparison with the source.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CoverageCounts {
+    /// Items that agree with the source.
+    pub copied: i64,
+    /// Items that lag or differ.
+    pub different: i64,
+    /// Items that could not be compared. A list that may be incomplete counts as one.
+    pub unknown: i64,
 }
 
 /// The result of an attempt to promote.

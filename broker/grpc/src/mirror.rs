@@ -1,6 +1,7 @@
 //! `MirrorService`. Any broker serves every call.
 
 use headwater_boxed::boxed;
+use headwater_broker_service::facade::MirrorPartitionName;
 use headwater_broker_service::facade::PromoteRequest;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::MIRROR_REQUEST_BYTES_MAX;
@@ -47,9 +48,13 @@ impl MirrorService for Service {
         request: Request<v1::GetMirrorRequest>,
     ) -> Result<Response<v1::GetMirrorResponse>, Status> {
         let principal = self.principal(&request);
-        let v1::GetMirrorRequest { name } = request.into_inner();
-        let name = bounded("name", &name)?;
-        let mirror = Some(self.broker.get_mirror(&principal, name).await?);
+        let request = request.into_inner();
+        let name = bounded("name", &request.name)?;
+        let mirror = Some(if request.take_inventory {
+            self.broker.take_mirror_inventory(&principal, name).await?
+        } else {
+            self.broker.get_mirror(&principal, name).await?
+        });
         Ok(Response::new(v1::GetMirrorResponse { mirror }))
     }
 
@@ -91,18 +96,29 @@ impl MirrorService for Service {
         request: Request<v1::VerifyMirrorRequest>,
     ) -> Result<Response<v1::VerifyMirrorResponse>, Status> {
         let principal = self.principal(&request);
-        let v1::VerifyMirrorRequest {
-            name,
-            topic,
-            partition,
-        } = request.into_inner();
-        let name = bounded("name", &name)?;
-        let topic = bounded("topic", &topic)?;
-        let partition = u32::try_from(partition)
-            .map_err(|_| BrokerError::invalid("partition", "give an index of 0 or more"))?;
-        let verification = self
-            .broker
-            .verify_mirror(&principal, name, topic, partition);
+        let request = request.into_inner();
+        let name = bounded("name", &request.name)?;
+        let index = |partition: i32| {
+            u32::try_from(partition)
+                .map_err(|_| BrokerError::invalid("partition", "give an index of 0 or more"))
+        };
+        let mut partitions = Vec::new();
+        for partition in &request.partitions {
+            partitions.push(MirrorPartitionName {
+                topic: bounded("topic", &partition.topic)?.to_owned(),
+                index: index(partition.partition)?,
+            });
+        }
+        if !partitions.is_empty() {
+            let results = self
+                .broker
+                .verify_mirror_partitions(&principal, name, &partitions);
+            return Ok(Response::new(results.await?));
+        }
+        let topic = bounded("topic", &request.topic)?;
+        let verification =
+            self.broker
+                .verify_mirror(&principal, name, topic, index(request.partition)?);
         Ok(Response::new(verification.await?))
     }
 
@@ -132,6 +148,36 @@ impl MirrorService for Service {
             .delete_mirror(&principal, bounded("name", &name)?)
             .await?;
         Ok(Response::new(v1::DeleteMirrorResponse {}))
+    }
+
+    async fn plan_reversal(
+        &self,
+        request: Request<v1::PlanReversalRequest>,
+    ) -> Result<Response<v1::PlanReversalResponse>, Status> {
+        let principal = self.principal(&request);
+        let plan = self.broker.plan_reversal(&principal, request.into_inner());
+        Ok(Response::new(plan.await?))
+    }
+
+    async fn replace_topic(
+        &self,
+        request: Request<v1::ReplaceTopicRequest>,
+    ) -> Result<Response<v1::ReplaceTopicResponse>, Status> {
+        let principal = self.principal(&request);
+        let request = request.into_inner();
+        bounded("name", &request.name)?;
+        self.broker.replace_topic(&principal, request).await?;
+        Ok(Response::new(v1::ReplaceTopicResponse {}))
+    }
+
+    async fn carry_offsets(
+        &self,
+        request: Request<v1::CarryOffsetsRequest>,
+    ) -> Result<Response<v1::CarryOffsetsResponse>, Status> {
+        let principal = self.principal(&request);
+        let carried = self.broker.carry_offsets(&principal, request.into_inner());
+        let accepted = carried.await?;
+        Ok(Response::new(v1::CarryOffsetsResponse { accepted }))
     }
 
     async fn get_topic_read_only(

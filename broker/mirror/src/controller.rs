@@ -10,16 +10,17 @@ mod checkpoint;
 pub(crate) mod topics;
 
 use headwater_core::health::FindingReason;
-use headwater_core::metadata::{LinkState, Mirror, MirrorChange};
+use headwater_core::metadata::{EventKind, LinkState, Mirror, MirrorChange, MirrorEvent};
 
 use self::adoption::Adoptions;
 use self::checkpoint::Checkpoints;
-use crate::acls;
 use crate::ends::{of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::host::Host;
+use crate::reverse::prefix;
 use crate::source::{Position, Source, SourceError};
 use crate::state::{Duty, Notes, Problem, SharedState};
+use crate::{acls, links, recorded};
 
 /// A mirror, with access to this cluster (`host`) and to the cluster that it copies (`source`).
 #[derive(Clone, Copy)]
@@ -52,6 +53,8 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     // copy of the groups' offsets) waits for records to be copied.
     let discover = async {
         loop {
+            let doubts = links::store_due_verifications(host, mirror).await;
+            record(Duty::Doubts, doubts.map(|()| Notes::default()));
             record(Duty::Discovery, topics::discover(context).await);
             record(Duty::PromotedEnds, check_promoted_ends(context).await);
             host.sleep(timers.checkpoint_interval_ms).await;
@@ -79,6 +82,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
         let mut adoptions = Adoptions::default();
         loop {
             record(Duty::Adoption, adoptions.run(context, state).await);
+            record(Duty::Replacement, prefix::delete_replaced(context).await);
             host.sleep(timers.checkpoint_interval_ms).await;
         }
     };
@@ -131,7 +135,7 @@ async fn copy_acls(
     })
 }
 
-/// Reports each promoted topic (one that is no longer mirrored, and is writable here) whose source
+/// Records each promoted topic (one that is no longer mirrored, and is writable here) whose source
 /// has grown since the promotion. Producers are then still writing to the source.
 async fn check_promoted_ends(
     Context {
@@ -152,6 +156,7 @@ async fn check_promoted_ends(
     let metadata = source.metadata().await?;
     promoted.retain(|(_, link)| metadata.topic(&link.source_name, link.source_id).is_ok());
     let source_ends = source_offsets(source, &metadata, &promoted, Position::HighWatermark).await?;
+    let mut events = Vec::new();
     for (topic, link) in promoted {
         let LinkState::Promoted { ends } = &link.state else {
             continue;
@@ -159,15 +164,21 @@ async fn check_promoted_ends(
         for (key, source_end) in of_topic(&source_ends, topic.id) {
             let end = ends.get(key.index as usize).copied().unwrap_or_default();
             if *source_end > end {
-                let message = format!(
-                    "partition {}/{} was promoted at offset {end}, and its source ends at {source_end}",
-                    topic.name, key.index
-                );
-                notes
-                    .problems
-                    .push(Problem::new(FindingReason::MirrorSourceWritten, message));
+                events.push(MirrorEvent {
+                    partition: *key,
+                    start: end,
+                    end: *source_end,
+                });
             }
         }
+    }
+    if recorded::is_supported(&image) {
+        recorded::store_written(host, mirror, events).await?;
+    } else {
+        notes.problems.extend(events.into_iter().map(|event| {
+            let message = recorded::message(&image, EventKind::SourceWritten, event);
+            Problem::new(FindingReason::MirrorSourceWritten, message)
+        }));
     }
     Ok(notes)
 }

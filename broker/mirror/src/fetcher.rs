@@ -21,6 +21,7 @@ use crate::limits::{
     RETRY_MS_MIN,
 };
 use crate::links;
+use crate::reverse::prefix;
 use crate::source::{NodeId, Source, SourceError, SourceMetadata};
 use crate::state::SharedState;
 
@@ -195,7 +196,11 @@ impl Fetcher<'_> {
                 self.starting_count += 1;
                 self.is_metadata_stale |= copy.state.progress.error.is_some();
                 self.tasks.push(Box::pin(async move {
-                    copy.start(host, log).await;
+                    match prefix::copy(host, copy.key, log).await {
+                        Ok(true) => {}
+                        Ok(false) => copy.start(host, log).await,
+                        Err(error) => copy.retry(host.now(), &error),
+                    }
                     Event::Started(Box::new(copy))
                 }));
             } else if let Some(leader) = leader {
@@ -216,7 +221,7 @@ impl Fetcher<'_> {
             };
             self.tasks.push(
                 round
-                    .run(host, source, bytes_max)
+                    .run(host, source, mirror, bytes_max)
                     .map(Event::Fetched)
                     .boxed(),
             );

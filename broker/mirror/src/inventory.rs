@@ -1,7 +1,17 @@
 //! An inventory accounts for everything that a mirror selects at its source. Each topic, partition,
 //! group and queue is copied, different or unknown, and only the first counts as success.
 
+pub(crate) mod groups;
+pub(crate) mod queues;
+
+mod partitions;
+mod take;
+
 use std::fmt;
+
+pub(crate) use self::partitions::describe_difference;
+pub(crate) use self::take::{Scope, take};
+use crate::ends::Offsets;
 
 /// The result of comparing one subject with the source.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -96,6 +106,8 @@ impl fmt::Display for Item {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Inventory {
     pub items: Vec<Item>,
+    /// The source's high watermarks, as far as they could be read.
+    pub(crate) source_ends: Offsets,
 }
 
 /// The number of subjects of one kind, by coverage.

@@ -20,7 +20,11 @@ mod mirrors;
 mod offsets;
 mod overlap;
 mod promote;
+mod queues;
+mod recorded;
 mod report;
+pub mod reverse;
+mod selection;
 pub mod settings;
 pub mod source;
 mod state;
@@ -34,6 +38,9 @@ pub use links::set_paused;
 pub use mirrors::{MirrorMetrics, Mirrors};
 pub use promote::{PromoteRequest, Promotion, promote};
 pub use report::{BrokerReport, LeaderState, PartitionReport, Progress};
-pub use status::{MirrorStatus, PartitionStatus, TopicState, TopicStatus, describe};
+pub use selection::selects_topic;
+pub use status::{MirrorStatus, PartitionStatus, TopicState, TopicStatus, describe, describe_with_inventory};
 pub use timers::Timers;
-pub use verify::{Verification, verify};
+pub use verify::{
+    PartitionName, Uncompared, Verification, VerifiedPartition, verify, verify_partitions,
+};

@@ -31,8 +31,8 @@ pub const RETRY_MS_MAX: u64 = 8_000;
 /// If the source no longer has records that were already copied, the topic fails only after this
 /// long. The source may just have a new leader, whose high watermark still lags.
 pub const TRUNCATION_GRACE_MS: u64 = 60_000;
-/// If the source deletes records before they were copied, the cluster's health report shows that
-/// for this long.
+/// Below feature level 14, the metadata cannot store that the source has deleted records before
+/// they were copied. The broker's health report then shows that for this long.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
 
 /// A checkpoint waits for the records to be copied before it copies the groups' offsets. Once it
@@ -62,9 +62,33 @@ pub const CONCURRENT_COMMITS_MAX: usize = 32;
 /// Maximum number of keys that `verify` tracks in one pass over a compacted partition. Each takes
 /// about 80 bytes.
 pub const VERIFIED_KEYS_MAX: usize = 1 << 18;
-/// Maximum number of messages in a list of problems, of reasons that block a promotion, or of items
-/// that are not copied.
-pub const MESSAGES_MAX: usize = 100;
+/// Maximum number of partitions in one verification. It bounds the response, and the interval of
+/// a client's progress reports.
+pub const VERIFIED_PARTITIONS_MAX: usize = 100;
+/// Maximum number of partitions that one verification compares at once. Their buffers together take
+/// no more memory than one comparison with [`VERIFIED_KEYS_MAX`] keys. The client for a source keeps
+/// this many connections per broker, so no read needs a new login.
+pub const CONCURRENT_COMPARISONS_MAX: usize = 4;
+/// A compacted partition with more offsets than this is compared alone, because it may need a full
+/// table of keys. A smaller one takes no more memory than an uncompacted partition.
+pub const CONCURRENT_COMPACTED_OFFSETS_MAX: u64 = BUFFERED_RECORDS_MAX as u64 / 2;
+/// Maximum number of problems, and of a job's notes, in one broker's report. It keeps the report
+/// within its message size. It does not apply to an inventory or to the counts of findings.
+pub const MESSAGES_MAX: usize = 10_000;
+/// Maximum number of names of uncopied topics in the metadata, and of events in one command. Either
+/// stays below the maximum size of a command.
+pub const RECORDED_ITEMS_MAX: usize = 10_000;
+/// While a promoted topic's source keeps growing, its recorded finding is updated at this interval.
+pub const WRITTEN_RECORD_INTERVAL_MS: u64 = 10_000;
+/// An inventory waits this long for the source's topics, and as long for their ends. It reports
+/// them as unknown afterwards, so that a frozen source delays no failover.
+pub const INVENTORY_WAIT_MS_MAX: u64 = 5_000;
+/// Maximum number of inventories that a broker takes at once for callers that describe a mirror.
+/// Each has its own connections to the source.
+pub const CONCURRENT_INVENTORIES_MAX: usize = 4;
+/// A partition's lag is unknown once the source has not responded for this long. An idle source
+/// responds to each fetch after [`FETCH_WAIT_MS_MAX`].
+pub const STALE_AFTER_MS: u64 = 5_000;
 /// Least time between a fetcher's requests for the source's leaders.
 pub const METADATA_INTERVAL_MS_MIN: u64 = 500;
 /// Before copying starts, a partition searches its local log for the last record, to compare that

@@ -187,3 +187,33 @@ pub(crate) async fn mark_in_doubt(
     })
     .await
 }
+
+/// Marks each mirroring topic whose verification has become due. Neither a later setting nor a
+/// corrected clock can cancel it then. Paused topics are left out, because a promotion may be
+/// waiting for their revisions.
+pub(crate) async fn store_due_verifications(
+    host: &dyn Host,
+    mirror: &Mirror,
+) -> Result<(), MirrorError> {
+    let now_ms = host.now().wall_ms;
+    let topics = ids(&Vec::from_iter(host.image().linked_topics(&mirror.name)));
+    edit(host, mirror, &topics, |topic, link| {
+        if link.state == LinkState::Mirroring && needs_verification((topic, link), now_ms) {
+            link.complete_time_ms = IN_DOUBT_TIME_MS;
+        }
+    })
+    .await
+}
+
+/// Returns a message for each unpromoted topic that is paused, alone or with its mirror.
+pub(crate) fn describe_paused(image: &Image, mirror: &Mirror) -> Vec<String> {
+    let linked = image.linked_topics(&mirror.name);
+    linked
+        .filter(|(_, link)| is_paused(mirror, link))
+        .map(|(topic, _)| format!("topic {} is paused", topic.name))
+        .collect()
+}
+
+pub(crate) fn is_paused(mirror: &Mirror, link: &MirrorLink) -> bool {
+    link.state == LinkState::Paused || (mirror.is_paused && link.state == LinkState::Mirroring)
+}

@@ -14,7 +14,7 @@ use crate::host::Host;
 use crate::limits::MIRROR_POLL_INTERVAL_MS;
 use crate::report::{BrokerReport, PartitionReport, total_lag};
 use crate::state::{Problem, SharedState, bounded};
-use crate::{controller, fetcher};
+use crate::{controller, fetcher, links};
 
 /// The running mirrors, by [`Mirror::id`].
 #[derive(Default)]
@@ -66,8 +66,8 @@ impl Mirrors {
 
     /// Runs one mirror's tasks until the mirror is deleted.
     async fn run_mirror(&self, host: &dyn Host, first: Arc<Mirror>, state: Arc<SharedState>) {
-        // Returns the mirror's current definition, without its checkpoint time. The tasks restart
-        // whenever this result changes, and each new checkpoint time would otherwise restart them.
+        // Returns the mirror's current definition, without the fields that its tasks store. The tasks
+        // restart whenever this result changes, and would otherwise restart themselves.
         let current = || {
             let image = host.image();
             let mirror = image
@@ -76,6 +76,7 @@ impl Mirrors {
                 .filter(|it| it.id == first.id)?;
             Some(Mirror {
                 checkpoint_time_ms: None,
+                uncopied_topics: Vec::new(),
                 ..Mirror::clone(mirror)
             })
         };
@@ -114,19 +115,20 @@ impl Mirrors {
             .map(|it| self.state(it))
             .unwrap_or_default();
         let state = state.lock();
+        let now_ms = host.now().monotonic_ms;
         let topics = topics.iter().filter_map(|id| image.topic_by_id(*id));
         let partitions = topics
             .flat_map(|it| it.keyed_partitions())
             .filter_map(|(key, _)| {
                 let leader = host.leader_state(key)?;
-                let progress = state.partitions.get(&key).map(|it| it.progress.clone());
+                let progress = state.partitions.get(&key).map(|it| it.progress_at(now_ms));
                 Some(PartitionReport {
                     key,
                     leader,
                     progress: progress.unwrap_or_default(),
                 })
             });
-        let problems = state.problems(&image, host.now().monotonic_ms, 0);
+        let problems = state.problems(&image, now_ms, 0);
         BrokerReport {
             partitions: partitions.collect(),
             problems: bounded(problems.into_iter().map(|it| it.message).collect()),
@@ -140,7 +142,7 @@ impl Mirrors {
     }
 
     /// Returns the mirrors' problems for the health report, at most one per mirror and reason.
-    /// Topics whose mirroring has failed are reported only by the leader of the metadata quorum.
+    /// Topics that are failed or paused are reported only by the leader of the metadata quorum.
     pub fn findings(&self, host: &dyn Host) -> Vec<Finding> {
         let image = host.image();
         let mut findings = Vec::new();
@@ -160,6 +162,10 @@ impl Mirrors {
                     ));
                 }
             }
+            if host.is_quorum_leader() {
+                let paused = links::describe_paused(&image, mirror).into_iter();
+                problems.extend(paused.map(|it| Problem::new(FindingReason::MirrorPaused, it)));
+            }
             let groups = problems.chunk_by(|a, b| a.reason == b.reason);
             for (first, others) in groups.filter_map(<[_]>::split_first) {
                 let message = match others.len() {
@@ -168,6 +174,10 @@ impl Mirrors {
                 };
                 let finding =
                     Finding::new(first.reason, format!("mirror {}", mirror.name), message);
+                let finding = match unrecorded_remedy(first.reason) {
+                    Some(remedy) => finding.with_remedy(remedy.to_owned()),
+                    None => finding,
+                };
                 findings.push(finding.with_arguments([&mirror.name]));
             }
         }
@@ -211,6 +221,20 @@ impl Mirrors {
 
     fn states(&self) -> MutexGuard<'_, BTreeMap<Revision, Arc<SharedState>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Returns the remedy for an event that the metadata could not record. There is then no finding that
+/// an administrator could clear.
+fn unrecorded_remedy(reason: FindingReason) -> Option<&'static str> {
+    match reason {
+        FindingReason::MirrorRecordsMissed => Some(
+            "raise the source's retention or the mirror's rate limit; consumers of the copy never get these records",
+        ),
+        FindingReason::MirrorSourceWritten => Some(
+            "move the remaining producers to this cluster and produce those records again; `headwater mirror delete` ends this check",
+        ),
+        _ => None,
     }
 }
 

@@ -4,6 +4,8 @@
 //! one metadata command promotes them all.
 
 mod checks;
+mod coverage;
+mod rules;
 
 use std::sync::Arc;
 
@@ -11,15 +13,17 @@ use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Image, LinkState, Mirror, MirrorChange, MirrorLink, Rejected};
 
 use self::checks::Checks;
+use self::coverage::Stage;
 use crate::controller::{Context, topics};
 use crate::ends::{Leaders, leaders, of_topic};
 use crate::error::MirrorError;
 use crate::host::Host;
+use crate::inventory::Inventory;
 use crate::limits::{POLL_INTERVAL_MS, STOP_WAIT_MS_MAX};
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
+use crate::queues::SourceQueues;
 use crate::source::SourceError;
-use crate::state::bounded;
 use crate::status::{TopicStatus, describe};
 
 /// A request to promote topics. `mirror_service.proto` describes the fields of this and the
@@ -37,6 +41,7 @@ pub struct Promotion {
     pub warnings: Vec<String>,
     pub topics: Vec<TopicStatus>,
     pub checkpoint_time_ms: Option<i64>,
+    pub inventory: Inventory,
 }
 
 pub async fn promote(
@@ -61,7 +66,7 @@ pub async fn promote(
         source: &*source,
         mirror,
     };
-    match promotion.run(context, &topics, request).await {
+    match promotion.run(context, &image, &topics, request).await {
         // All selected topics are already promoted. Repeating the call must succeed even if the
         // source has been shut down since.
         Err(MirrorError::Source(error)) if topics.is_empty() => {
@@ -75,18 +80,27 @@ pub async fn promote(
         )),
         result => result?,
     }
+    if promotion.inventory.items.is_empty() {
+        promotion.account_unchecked(context, request).await?;
+    }
+    if request.accepts_loss {
+        promotion.warn_of_uncopied();
+    }
+    promotion.warn_of_missed(&image, name);
     let mut status = describe(host, name).await?;
     status
         .topics
         .retain(|it| links::is_selected(&request.topics, &it.source_topic));
+    for topic in &mut status.topics {
+        topic.refresh(&image, &promotion.inventory);
+    }
     if request.validate_only {
         promotion.warnings.extend(status.ignored);
     }
     Ok(Promotion {
-        blockers: bounded(promotion.blockers),
-        warnings: bounded(promotion.warnings),
         topics: status.topics,
         checkpoint_time_ms: promotion.checkpoint_time_ms.or(status.checkpoint_time_ms),
+        ..promotion
     })
 }
 
@@ -94,6 +108,7 @@ impl Promotion {
     async fn run(
         &mut self,
         context: Context<'_>,
+        image: &Image,
         topics: &[Linked<'_>],
         request: &PromoteRequest,
     ) -> Result<(), MirrorError> {
@@ -108,13 +123,20 @@ impl Promotion {
         }
         if request.accepts_loss {
             self.warn_of_loss(topics, host.now().wall_ms);
+            let denied = rules::denied_writes(image, &mirror.name, topics);
+            self.warnings.extend(denied);
         } else {
             self.prepare(context, topics, request).await?;
         }
         if request.validate_only || !self.blockers.is_empty() {
             return Ok(());
         }
-        let result = self.finish(context, &links::ids(topics), request).await;
+        let ids = links::ids(topics);
+        let result = if request.accepts_loss {
+            self.force(context, image, &ids, request).await
+        } else {
+            self.finish(context, &ids, request).await
+        };
         if result.is_err() || !self.blockers.is_empty() {
             let were_mirroring = topics
                 .iter()
@@ -167,13 +189,20 @@ impl Promotion {
         }
         let earlier = Checks::start(context, topics).await?;
         let earlier_offsets = GroupOffsets::read(context.source, mirror, topics, false).await?;
+        let earlier_queues = SourceQueues::read(context).await?;
         host.sleep(host.timers().quiet_ms).await;
         let image = host.image();
         let topics = &unpromoted(&image, &links::ids(topics));
         let mut checks = Checks::start(context, topics).await?;
         let leaders = leaders(host.reports(&mirror.name, &links::ids(topics)).await);
+        let denied = rules::denied_writes(&image, &mirror.name, topics);
+        checks.blockers.extend(denied);
         checks.check_all_linked(&request.topics);
         checks.check_ends(Some(&earlier), &leaders);
+        let queues = SourceQueues::read(context).await?;
+        let queue_checks = queues.check(context, topics, Some(&earlier_queues)).await?;
+        checks.blockers.extend(queue_checks.blockers);
+        self.warnings.extend(queue_checks.warnings);
         checks.check_commits(&earlier_offsets).await?;
         self.warnings
             .extend(checks.differing_starts(&leaders).await?);
@@ -182,7 +211,37 @@ impl Promotion {
             checks.check_records(&leaders).await?;
         }
         self.blockers.append(&mut checks.blockers);
-        Ok(())
+        let stage = match request.validate_only {
+            _ if !self.blockers.is_empty() => Stage::Unchecked,
+            true => Stage::Last,
+            false => Stage::BeforeLastOffsets,
+        };
+        self.account(context, &image, request, &leaders, stage)
+            .await
+    }
+
+    /// Promotes the topics as they are, and then takes the inventory of the loss. In this order, a
+    /// source that does not respond cannot delay the first write.
+    async fn force(
+        &mut self,
+        context: Context<'_>,
+        before: &Image,
+        ids: &[TopicId],
+        request: &PromoteRequest,
+    ) -> Result<(), MirrorError> {
+        let Context { host, mirror, .. } = context;
+        let running = leaders(host.reports(&mirror.name, ids).await);
+        links::set_state(host, mirror, ids, LinkState::Paused).await?;
+        let (image, mut leaders) = wait_until_stopped(host, mirror, ids).await?;
+        make_writable(context, &unpromoted(&image, ids), &leaders).await?;
+        // The pause has reset each partition's progress, which tells whether its copy was sound.
+        for (key, report) in &mut leaders {
+            if let Some(running) = running.get(key) {
+                report.progress.clone_from(&running.progress);
+            }
+        }
+        self.account(context, before, request, &leaders, Stage::Unchecked)
+            .await
     }
 
     async fn finish(
@@ -192,33 +251,26 @@ impl Promotion {
         request: &PromoteRequest,
     ) -> Result<(), MirrorError> {
         let Context { host, mirror, .. } = context;
+        // The earlier inventory would not show a cause that appears from here on.
+        self.inventory = Inventory::default();
         links::set_state(host, mirror, ids, LinkState::Paused).await?;
-        if !request.accepts_loss {
-            let notes = topics::copy_settings(context, &unpromoted(&host.image(), ids)).await?;
-            self.blockers
-                .extend(notes.problems.into_iter().map(|it| it.message));
-        }
+        let notes = topics::copy_settings(context, &unpromoted(&host.image(), ids)).await?;
+        self.blockers
+            .extend(notes.problems.into_iter().map(|it| it.message));
         let (image, leaders) = wait_until_stopped(host, mirror, ids).await?;
         let topics = unpromoted(&image, ids);
-        if !request.accepts_loss {
-            self.copy_last_offsets(context, &image, &topics, &leaders)
+        self.copy_last_offsets(context, &image, &topics, &leaders)
+            .await?;
+        if self.blockers.is_empty() {
+            self.account(context, &image, request, &leaders, Stage::Last)
                 .await?;
         }
+        let denied = rules::denied_writes(&host.image(), &mirror.name, &topics);
+        self.blockers.extend(denied);
         if !self.blockers.is_empty() {
             return Ok(());
         }
-        let update = |(topic, link): Linked<'_>| {
-            let ends = of_topic(&leaders, topic.id)
-                .map(|(_, it)| it.leader.log_end)
-                .collect();
-            topic.link_update(MirrorLink {
-                state: LinkState::Promoted { ends },
-                ..link.clone()
-            })
-        };
-        let updates = topics.into_iter().map(update).collect();
-        host.propose(mirror.command(MirrorChange::SetLinks { updates }))
-            .await
+        make_writable(context, &topics, &leaders).await
     }
 
     /// Copies the groups' final offsets.
@@ -235,22 +287,45 @@ impl Promotion {
         leaders: &Leaders,
     ) -> Result<(), MirrorError> {
         let time_ms = context.host.now().wall_ms;
+        let queues = SourceQueues::read(context).await?;
         let mut offsets = GroupOffsets::read(context.source, context.mirror, topics, true).await?;
         let mut checks = Checks::start(context, topics).await?;
         checks.check_ends(None, leaders);
+        if checks.blockers.is_empty() {
+            checks.blockers = queues.copy_last(context, topics, image.revision()).await?;
+        }
         checks.check_groups().await?;
         self.blockers.append(&mut checks.blockers);
         if self.blockers.is_empty() {
-            self.warnings.extend(
-                offsets
-                    .commit(context.host, image.revision(), |_, _| true)
-                    .await,
-            );
+            // The inventory that follows reports each group that refuses an offset.
+            offsets
+                .commit(context.host, image.revision(), |_, _| true)
+                .await;
             self.checkpoint_time_ms = offsets.errors.is_empty().then_some(time_ms);
-            self.blockers = offsets.errors;
+            self.blockers.extend(offsets.error_messages());
         }
         Ok(())
     }
+}
+
+/// Promotes stopped topics in one command, which fails if any of them has changed meanwhile.
+async fn make_writable(
+    Context { host, mirror, .. }: Context<'_>,
+    topics: &[Linked<'_>],
+    leaders: &Leaders,
+) -> Result<(), MirrorError> {
+    let update = |&(topic, link): &Linked<'_>| {
+        let ends = of_topic(leaders, topic.id)
+            .map(|(_, it)| it.leader.log_end)
+            .collect();
+        topic.link_update(MirrorLink {
+            state: LinkState::Promoted { ends },
+            ..link.clone()
+        })
+    };
+    let updates = topics.iter().map(update).collect();
+    host.propose(mirror.command(MirrorChange::SetLinks { updates }))
+        .await
 }
 
 fn unpromoted<'a>(image: &'a Image, ids: &[TopicId]) -> Vec<Linked<'a>> {

@@ -67,14 +67,17 @@ pub struct Progress {
     pub caught_up_time_ms: Option<i64>,
     /// The error that is being retried.
     pub error: Option<String>,
+    /// Whether the source has not responded recently, so that `source_end` may be outdated.
+    pub is_stale: bool,
 }
 
-/// Sums the offsets that remain to be copied. Returns `None` unless every partition is copying.
+/// Sums the offsets that remain to be copied. Returns `None` unless every partition is copying,
+/// and has had a recent response.
 pub(crate) fn total_lag<'a>(
     mut partitions: impl Iterator<Item = Option<&'a PartitionReport>>,
 ) -> Option<u64> {
     let total = partitions.try_fold(0_u64, |total, report| {
-        let report = report.filter(|it| it.progress.is_copying)?;
+        let report = report.filter(|it| it.progress.is_copying && !it.progress.is_stale)?;
         let source_end = report.progress.source_end?;
         let end = report.leader.last_stable_offset;
         Some(total.saturating_add(source_end.max(end).since(end)))

@@ -1,17 +1,16 @@
 //! The state that a mirror's tasks publish on their broker.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use headwater_core::health::FindingReason;
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::Image;
+use headwater_core::metadata::{EventKind, Image, MirrorEvent};
 use headwater_log::PartitionKey;
-use headwater_record::Offset;
 
 use crate::error::MirrorError;
-use crate::limits::{MESSAGES_MAX, MISSED_FINDING_MS};
+use crate::limits::{MESSAGES_MAX, MISSED_FINDING_MS, STALE_AFTER_MS};
+use crate::recorded;
 use crate::report::Progress;
 
 #[derive(Default)]
@@ -41,18 +40,28 @@ pub(crate) struct PartitionState {
     /// Monotonic time since which every attempt has failed.
     pub(crate) error_since_ms: Option<u64>,
     pub(crate) is_source_unavailable: bool,
-    /// The most recent offsets that the source deleted before they were copied.
+    /// Monotonic time of the source's last response about this partition.
+    pub(crate) responded_at_ms: u64,
+    /// The most recent offsets that the source deleted before they were copied. Set only if the
+    /// metadata cannot store them.
     pub(crate) missed: Option<MissedRecords>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct MissedRecords {
-    pub(crate) offsets: Range<Offset>,
+    pub(crate) event: MirrorEvent,
     /// Monotonic time.
     pub(crate) noticed_ms: u64,
 }
 
 impl PartitionState {
+    pub(crate) fn progress_at(&self, now_ms: u64) -> Progress {
+        Progress {
+            is_stale: self.responded_at_ms + STALE_AFTER_MS <= now_ms,
+            ..self.progress.clone()
+        }
+    }
+
     pub(crate) fn stop(&mut self) {
         self.progress.is_copying = false;
         self.progress.error = None;
@@ -64,8 +73,10 @@ impl PartitionState {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Duty {
     Discovery,
+    Doubts,
     Settings,
     Adoption,
+    Replacement,
     Checkpoint,
     Acls,
     PromotedEnds,
@@ -113,6 +124,7 @@ impl MirrorState {
             Err(error) => {
                 let action = match duty {
                     Duty::Discovery => "list the source's topics",
+                    Duty::Doubts => "store due verifications",
                     Duty::Settings => "copy settings",
                     Duty::Adoption => "adopt existing topics",
                     Duty::Checkpoint => "copy group offsets",
@@ -138,7 +150,6 @@ impl MirrorState {
                     .push(Problem::new(reason(is_unavailable), problem));
             }
         }
-        state.notes.problems.truncate(MESSAGES_MAX);
         state.notes.ignored = bounded(std::mem::take(&mut state.notes.ignored));
         let is_failing = !state.notes.problems.is_empty();
         state.failing_since_ms = is_failing.then(|| state.failing_since_ms.unwrap_or(now_ms));
@@ -184,11 +195,7 @@ impl MirrorState {
             if let Some(missed) = &state.missed
                 && now_ms < missed.noticed_ms + MISSED_FINDING_MS
             {
-                let Range { start, end } = missed.offsets;
-                let message = format!(
-                    "partition {name}/{index}: the source deleted offsets {start} to {} before they were copied",
-                    end.get() - 1
-                );
+                let message = recorded::message(image, EventKind::RecordsMissed, missed.event);
                 problems.push(Problem::new(FindingReason::MirrorRecordsMissed, message));
             }
         }

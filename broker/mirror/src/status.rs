@@ -3,16 +3,19 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_core::metadata::{LinkState, Mirror};
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{EventKind, Image, LinkState, Mirror};
 use headwater_core::names::TopicName;
 use headwater_record::Offset;
 
+use crate::controller::Context;
 use crate::ends::{Leaders, leaders};
 use crate::error::MirrorError;
 use crate::host::Host;
+use crate::inventory::{self, Inventory, Scope};
 use crate::links::{self, Linked};
-use crate::report::total_lag;
-use crate::state::bounded;
+use crate::recorded;
+use crate::report::{BrokerReport, total_lag};
 
 /// The status of a mirror. `mirror_service.proto` describes the fields of this and the following
 /// types.
@@ -23,12 +26,14 @@ pub struct MirrorStatus {
     pub topics: Vec<TopicStatus>,
     pub problems: Vec<String>,
     pub ignored: Vec<String>,
+    pub inventory: Option<Inventory>,
 }
 
 #[derive(Clone, Debug)]
 pub struct TopicStatus {
     pub topic: TopicName,
     pub source_topic: String,
+    pub source_topic_id: Option<TopicId>,
     pub state: TopicState,
     pub error: Option<String>,
     pub lag: Option<u64>,
@@ -53,29 +58,94 @@ pub struct PartitionStatus {
     pub source_end: Option<Offset>,
 }
 
+/// Returns the progress that the brokers know, without a request to the source.
 pub async fn describe(host: &dyn Host, name: &str) -> Result<MirrorStatus, MirrorError> {
     let image = host.image();
     let mirror = image.mirror(name)?;
     let topics: Vec<_> = image.linked_topics(name).collect();
     let reports = host.reports(name, &links::ids(&topics)).await;
-    let problems: BTreeSet<_> = reports.iter().flat_map(|it| it.problems.clone()).collect();
+    Ok(status(host, &image, mirror, reports))
+}
+
+/// Also takes an inventory, and computes the lag from the ends that it has just read.
+pub async fn describe_with_inventory(
+    host: &dyn Host,
+    name: &str,
+) -> Result<MirrorStatus, MirrorError> {
+    let image = host.image();
+    let mirror = image.mirror(name)?;
+    let topics: Vec<_> = image.linked_topics(name).collect();
+    let reports = host.reports(name, &links::ids(&topics)).await;
+    let source = host.connect(mirror);
+    let context = Context {
+        host,
+        source: &*source,
+        mirror,
+    };
+    let scope = Scope {
+        patterns: &[],
+        topics: &topics,
+        leaders: &leaders(reports.clone()),
+        are_records_compared: false,
+        group_lag: inventory::groups::Lag::Checkpoint,
+    };
+    let inventory = inventory::take(context, &image, &scope).await;
+    let mut status = status(host, &image, mirror, reports);
+    for topic in &mut status.topics {
+        topic.refresh(&image, &inventory);
+    }
+    status.inventory = Some(inventory);
+    Ok(status)
+}
+
+fn status(
+    host: &dyn Host,
+    image: &Image,
+    mirror: &Arc<Mirror>,
+    reports: Vec<BrokerReport>,
+) -> MirrorStatus {
+    let name = &mirror.name;
+    let mut problems: BTreeSet<_> = reports.iter().flat_map(|it| it.problems.clone()).collect();
+    problems.extend(recorded::messages(image, name, EventKind::RecordsMissed));
+    problems.extend(recorded::messages(image, name, EventKind::SourceWritten));
     let ignored = reports.iter().flat_map(|it| it.ignored.clone()).collect();
     let checkpoint_time_ms = reports.iter().filter_map(|it| it.checkpoint_time_ms).max();
     let leaders = leaders(reports);
     let now_ms = host.now().wall_ms;
-    Ok(MirrorStatus {
+    let topics = image.linked_topics(name);
+    MirrorStatus {
         mirror: mirror.clone(),
         checkpoint_time_ms: checkpoint_time_ms.max(mirror.checkpoint_time_ms),
         topics: topics
-            .into_iter()
-            .map(|it| topic_status(mirror, it, &leaders, now_ms))
+            .map(|it| topic_status(image, mirror, it, &leaders, now_ms))
             .collect(),
-        problems: bounded(problems.into_iter().collect()),
+        problems: problems.into_iter().collect(),
         ignored,
-    })
+        inventory: None,
+    }
+}
+
+impl TopicStatus {
+    /// Replaces the source's last known ends by those of an inventory. The lag becomes unknown if
+    /// the inventory could not read one of them.
+    pub(crate) fn refresh(&mut self, image: &Image, inventory: &Inventory) {
+        let Some(topic) = image.topic(&self.topic) else {
+            return;
+        };
+        let mut lag = self.lag.map(|_| 0_u64);
+        for ((key, _), partition) in topic.keyed_partitions().zip(&mut self.partitions) {
+            let source_end = inventory.source_ends.get(&key).copied();
+            partition.source_end = source_end.or(partition.source_end);
+            let ends = source_end.zip(partition.end);
+            let own_lag = ends.and_then(|(source, end)| source.get().checked_sub(end.get()));
+            lag = lag.zip(own_lag).map(|(sum, it)| sum.saturating_add(it));
+        }
+        self.lag = lag;
+    }
 }
 
 fn topic_status(
+    image: &Image,
     mirror: &Mirror,
     (topic, link): Linked<'_>,
     leaders: &Leaders,
@@ -99,14 +169,17 @@ fn topic_status(
         .collect();
     if let LinkState::Promoted { ends } = &link.state {
         partitions.truncate(ends.len());
-        for (partition, end) in partitions.iter_mut().zip(ends) {
+        let keys = topic.keyed_partitions().map(|(key, _)| key);
+        for ((partition, end), key) in partitions.iter_mut().zip(ends).zip(keys) {
             partition.end = Some(*end);
+            partition.source_end = partition.source_end.max(recorded::written_end(image, key));
         }
     }
     let is_active = matches!(state, TopicState::FirstCopy | TopicState::Mirroring);
     TopicStatus {
         topic: topic.name.clone(),
         source_topic: link.source_name.clone(),
+        source_topic_id: link.source_id,
         state,
         error,
         lag: total_lag(reports()).filter(|_| is_active),

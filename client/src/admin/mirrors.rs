@@ -1,10 +1,16 @@
 //! Admin operations on mirrors and read-only topics.
 
+mod inventory;
+mod reversal;
 mod types;
+mod verification;
 
 use headwater_proto::v1;
 
+pub use inventory::{MirrorCounts, MirrorCoverage, MirrorInventory, MirrorItem, MirrorSubject};
+pub use reversal::{ReversalPlan, ReversalStep, UncopiedOffsets};
 pub use types::{Mirror, MirrorConfig, MirrorState, MirroredPartition, MirroredTopic};
+pub use verification::{SourcePartition, UncomparedOffsets, VerifiedPartition};
 
 use super::{Admin, required};
 use crate::error::Error;
@@ -55,6 +61,9 @@ pub struct Promotion {
     /// The time at which the mirror read the source's group offsets for its latest copy of them, in
     /// milliseconds since the Unix epoch.
     pub checkpoint_time_ms: Option<i64>,
+    /// The selected topics, with their groups and queues. After a promotion with `accept_loss`, the
+    /// items that are not copied are the possible loss. `None` if the broker is too old.
+    pub inventory: Option<MirrorInventory>,
 }
 
 /// The result of [`Admin::topic_read_only`].
@@ -98,9 +107,25 @@ impl Admin {
     pub async fn get_mirror(&self, name: &str) -> Result<Mirror, Error> {
         let request = self.transport().unary_request(v1::GetMirrorRequest {
             name: name.to_owned(),
+            take_inventory: false,
         });
         let mut service = self.transport().mirror_service();
         let response = self.unwrap_response(service.get_mirror(request).await)?;
+        required(response.mirror, "GetMirrorResponse.mirror").map(Mirror::from_wire)
+    }
+
+    /// Returns a mirror with its progress and its [`Mirror::inventory`].
+    ///
+    /// The broker reads all topics, groups and queues of the source, so the deadline is a day, not
+    /// the request timeout. A source that does not respond delays the call by 5 seconds.
+    pub async fn get_mirror_with_inventory(&self, name: &str) -> Result<Mirror, Error> {
+        let transport = self.transport().with_timeout(limits::MIRROR_SCAN_TIMEOUT);
+        let request = transport.unary_request(v1::GetMirrorRequest {
+            name: name.to_owned(),
+            take_inventory: true,
+        });
+        let response = transport.mirror_service().get_mirror(request).await;
+        let response = response.map_err(|it| transport.error(it))?.into_inner();
         required(response.mirror, "GetMirrorResponse.mirror").map(Mirror::from_wire)
     }
 
@@ -137,7 +162,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Compares a partition with its source.
+    /// Compares a partition with its source. Fails if it finds no difference, but cannot compare
+    /// all offsets. [`Admin::verify_mirror_partitions`] is much faster for many partitions.
     ///
     /// The broker reads all records of both, so the deadline is a day, not the request timeout.
     pub async fn verify_mirror(
@@ -151,6 +177,7 @@ impl Admin {
             name: name.to_owned(),
             topic: source_topic.to_owned(),
             partition: partition_number(partition),
+            partitions: Vec::new(),
         });
         let response = transport.mirror_service().verify_mirror(request).await;
         let response = response.map_err(|it| transport.error(it))?.into_inner();
@@ -188,6 +215,7 @@ impl Admin {
             warnings: response.warnings,
             topics: topics.map(MirroredTopic::from_wire).collect(),
             checkpoint_time_ms: response.checkpoint_time_ms,
+            inventory: response.inventory.map(MirrorInventory::from_wire),
         })
     }
 

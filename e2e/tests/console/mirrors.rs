@@ -50,6 +50,10 @@ async fn the_pages_follow_a_mirror_through_an_outage_to_its_promotion() {
     let page = site.get("/mirror?mirror=old").await;
     assert_eq!(page.between("<dd>", "</dd>")[..2], ["1", "0"]);
     assert!(page.text.contains("&lt;img&gt;"));
+    assert!(
+        page.text
+            .contains("Partitions</th><td class=\"number\">2</td>")
+    );
     let command = &page.between("<code id=\"command\">headwater ", "</code>")[0];
     assert!(brokers.target.run(command).contains("default/orders"));
 

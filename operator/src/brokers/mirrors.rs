@@ -17,6 +17,9 @@ const PLANNED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Timeout of a forced promotion, which waits only for this cluster's leaders and not for the
 /// source.
 const FORCED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(120);
+/// An inventory reads the source, which may be slow. After this time, the operator gets the mirror
+/// without one, so that the source cannot stop the reconciliation.
+const INVENTORY_TIMEOUT: Duration = Duration::from_secs(8);
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum MirrorChange {
@@ -52,10 +55,17 @@ fn client(connection: Connection) -> MirrorServiceClient<Connection> {
 impl MirrorService for GrpcBrokers {
     fn get(&self, endpoint: &BrokerEndpoint, name: String) -> ResponseFuture<Option<v1::Mirror>> {
         self.call(endpoint, async move |connection| {
-            match client(connection)
-                .get_mirror(v1::GetMirrorRequest { name })
-                .await
-            {
+            let mut client = client(connection);
+            let request = |take_inventory| v1::GetMirrorRequest {
+                name: name.clone(),
+                take_inventory,
+            };
+            let inventory = client.get_mirror(request(true));
+            let response = match tokio::time::timeout(INVENTORY_TIMEOUT, inventory).await {
+                Ok(response) => response,
+                Err(_) => client.get_mirror(request(false)).await,
+            };
+            match response {
                 Err(status) if matches!(status.code(), Code::NotFound | Code::Unimplemented) => {
                     Ok(None)
                 }

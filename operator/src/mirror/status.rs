@@ -1,8 +1,8 @@
 //! Computes and writes a Mirror's status.
 
 use headwater_crds::{
-    Mirror, MirrorStatus, PROMOTED, PromotionStatus, Readiness, Reason, TopicCounts, set_condition,
-    set_conditions,
+    CoverageCounts, InventoryStatus, Mirror, MirrorStatus, PROMOTED, PromotionStatus, Readiness,
+    Reason, TopicCounts, set_condition, set_conditions,
 };
 use headwater_proto::v1::{self, MirrorState};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
@@ -71,7 +71,14 @@ fn status(mirror: &Mirror, outcome: Outcome, now: &Time) -> (MirrorStatus, Readi
             let readiness = cause.unwrap_or_else(|| readiness(mirror, &new, counts));
             (new, readiness)
         }
-        Err(cause) => (MirrorStatus { lag: None, ..old }, cause),
+        Err(cause) => (
+            MirrorStatus {
+                lag: None,
+                inventory: None,
+                ..old
+            },
+            cause,
+        ),
     };
     new.observed_generation = generation;
     new.promotion = result;
@@ -135,6 +142,7 @@ fn progress(mut actual: v1::Mirror, counts: TopicCounts) -> MirrorStatus {
     MirrorStatus {
         source_cluster_id: Some(actual.source_cluster_id).filter(|it| !it.is_empty()),
         topics: Some(counts),
+        inventory: actual.inventory.as_ref().map(inventory),
         lag: lag.filter(|_| !actual.topics.is_empty()),
         checkpoint_time: checkpoint.map(Time),
         problems: bounded(actual.problems.into_iter().chain(errors)),
@@ -143,11 +151,35 @@ fn progress(mut actual: v1::Mirror, counts: TopicCounts) -> MirrorStatus {
     }
 }
 
+fn inventory(inventory: &v1::MirrorInventory) -> InventoryStatus {
+    let counts = |counts: Option<v1::MirrorCounts>| {
+        let counts = counts.unwrap_or_default();
+        CoverageCounts {
+            copied: counts.copied,
+            different: counts.different,
+            unknown: counts.unknown,
+        }
+    };
+    InventoryStatus {
+        topics: counts(inventory.topics),
+        partitions: counts(inventory.partitions),
+        groups: counts(inventory.groups),
+        queues: counts(inventory.queues),
+    }
+}
+
+/// Shortens a list to [`MESSAGES_MAX`] entries, of which the last says how many were omitted. A
+/// list that was shortened before stays as it is.
 fn bounded(messages: impl IntoIterator<Item = String>) -> Vec<String> {
-    let first = messages.into_iter().take(MESSAGES_MAX);
-    first
-        .map(|it| it.chars().take(MESSAGE_CHARS_MAX).collect())
-        .collect()
+    let mut messages = Vec::from_iter(messages);
+    if messages.len() > MESSAGES_MAX {
+        let omitted = messages.drain(MESSAGES_MAX - 1..).count();
+        messages.push(format!(
+            "and {omitted} more; see `headwater mirror describe -o json`, or `headwater mirror promote --dry-run`"
+        ));
+    }
+    let shorten = |it: String| it.chars().take(MESSAGE_CHARS_MAX).collect();
+    messages.into_iter().map(shorten).collect()
 }
 
 /// Describes a promotion that is in progress or blocked. Returns `None` once it is complete.

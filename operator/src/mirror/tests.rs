@@ -105,6 +105,43 @@ ssl.key.location=old.tls.key
 }
 
 #[tokio::test]
+async fn oauth_and_iam_logins_name_no_other_file_or_host() {
+    let mut world = World::new();
+    let source = |name: &str, login: Value| {
+        json!({"source": {"bootstrapServers": ["a:1"], "tls": {}, name: login}})
+    };
+    let head = "bootstrap.servers=a:1\nsecurity.protocol=SASL_SSL\nsasl.mechanism=";
+    let oauth = json!({
+        "tokenUrl": "https://issuer.test/token", "clientId": "a\nb=c", "caSecret": "ca",
+        "clientSecret": {"name": "login"}, "extensions": {"a": "1", "b": "2"},
+    });
+    world.put_secret("login", &[("password", "p"), ("access_key_id", "id")]);
+    world.put_secret("ca", &[("ca.crt", PEM)]);
+    world.apply("old", source("oauth", oauth)).await;
+    let expected = r"OAUTHBEARER
+sasl.oauthbearer.token.endpoint.url=https://issuer.test/token
+sasl.oauthbearer.client.id=a\nb=c
+sasl.oauthbearer.client.secret=p
+sasl.oauthbearer.extensions=a=1,b=2
+https.ca.location=old.issuer.crt
+";
+    assert_eq!(world.files()["old.properties"], format!("{head}{expected}"));
+    assert_eq!(world.files()["old.issuer.crt"], PEM);
+
+    let keys = source("mskIam", json!({"credentialsSecret": "login"}));
+    assert_eq!(world.apply("old", keys.clone()).await, "PasswordMissing");
+    world.put_secret("login", &[("access_key_id", "id"), ("secret_access_key", "key")]);
+    world.apply("old", keys).await;
+    let expected = "AWS_MSK_IAM\nsasl.aws.access.key.id=id\nsasl.aws.secret.access.key=key\n";
+    assert_eq!(world.files()["old.properties"], format!("{head}{expected}"));
+
+    let role = json!({"useBrokerIdentity": true, "region": "x\nsasl.aws.trusted.hosts=a"});
+    world.apply("old", source("mskIam", role)).await;
+    let expected = "AWS_MSK_IAM\nsasl.aws.region=x\\nsasl.aws.trusted.hosts=a\n";
+    assert_eq!(world.files()["old.properties"], format!("{head}{expected}"));
+}
+
+#[tokio::test]
 async fn a_mirror_is_created_only_where_it_can_work() {
     let mut world = World::new();
     let foreign = json!({"clusterRef": {"name": "demo", "namespace": "other"}});
@@ -187,10 +224,9 @@ async fn a_blocked_promotion_is_reported_and_repeated() {
             ..promoted()
         })
         .await;
-    assert_eq!(
-        world.status("old").promotion.unwrap().blockers,
-        blockers[..16]
-    );
+    let shown = world.status("old").promotion.unwrap().blockers;
+    assert_eq!(shown[..15], blockers[..15]);
+    assert!(shown[15].starts_with("and 85 more"), "{shown:?}");
     world.restart_operator();
     assert_eq!(world.apply("old", promote(false)).await, "PromotionBlocked");
     world.respond(v1::PromoteMirrorResponse::default()).await;

@@ -2776,6 +2776,33 @@ pub struct QueueStatus {
     pub removed: u64,
     #[prost(string, optional, tag = "11")]
     pub dead_letter_error: ::core::option::Option<::prost::alloc::string::String>,
+    /// The brokers that wait for a record on behalf of a worker. Level 14.
+    #[prost(uint64, tag = "12")]
+    pub watches: u64,
+    /// Level 14.
+    #[prost(message, optional, tag = "13")]
+    pub copied: ::core::option::Option<QueueCopiedStart>,
+}
+/// The start offset of a mirror's source, as last copied.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueCopiedStart {
+    #[prost(uint64, tag = "1")]
+    pub offset: u64,
+    /// The metadata revision at which the checkpoint started.
+    #[prost(uint64, tag = "2")]
+    pub serial: u64,
+}
+/// Applies the start offsets that a mirror has read at its source. Level 14.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueCopyStarts {
+    /// The metadata revision at which the mirror was created.
+    #[prost(uint64, tag = "1")]
+    pub mirror: u64,
+    /// The metadata revision at which the checkpoint started.
+    #[prost(uint64, tag = "2")]
+    pub serial: u64,
+    #[prost(message, repeated, tag = "3")]
+    pub starts: ::prost::alloc::vec::Vec<QueueStartOffset>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QueuePartitionStatus {
@@ -2960,7 +2987,10 @@ pub mod group_request {
 /// A request to the coordinator of a queue. Feature level 13.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct QueueRequest {
-    #[prost(oneof = "queue_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
+    #[prost(
+        oneof = "queue_request::Kind",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
+    )]
     pub kind: ::core::option::Option<queue_request::Kind>,
 }
 /// Nested message and enum types in `QueueRequest`.
@@ -3022,6 +3052,8 @@ pub mod queue_request {
         Acknowledge(Acknowledge),
         #[prost(uint64, tag = "11")]
         CloseSession(u64),
+        #[prost(message, tag = "12")]
+        CopyStarts(super::QueueCopyStarts),
     }
 }
 /// Commits the offsets that a mirror has copied from its source for one group. One round of copying
@@ -3042,7 +3074,7 @@ pub struct MirroredOffset {
     pub offset: u64,
     #[prost(string, tag = "3")]
     pub metadata: ::prost::alloc::string::String,
-    /// Whether this offset replaces a lower one that a client of this cluster has committed.
+    /// Whether this offset replaces a client's commit from before the topic was mirrored.
     #[prost(bool, tag = "4")]
     pub replaces_own: bool,
 }
@@ -3195,6 +3227,10 @@ pub struct CommittedOffset {
     /// copy.
     #[prost(uint64, optional, tag = "5")]
     pub checkpoint: ::core::option::Option<u64>,
+    /// For a client's commit in a mirrored topic, the last offset that the group had both here and at
+    /// the source, or -1 if there was none. Feature level 14.
+    #[prost(int64, optional, tag = "6")]
+    pub baseline: ::core::option::Option<i64>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PartitionProgress {
@@ -4987,6 +5023,9 @@ pub struct MirrorProgress {
     /// The error that is being retried.
     #[prost(string, optional, tag = "4")]
     pub error: ::core::option::Option<::prost::alloc::string::String>,
+    /// Whether the source has not responded recently, so that `source_end` may be outdated.
+    #[prost(bool, tag = "5")]
+    pub is_stale: bool,
 }
 /// Generated client implementations.
 pub mod mirror_report_service_client {

@@ -4127,6 +4127,61 @@ pub struct Mirror {
     /// Settings, ACLs and group offsets of the source that are not copied, each with the reason.
     #[prost(string, repeated, tag = "8")]
     pub ignored: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Set only for `GetMirrorRequest.take_inventory`.
+    #[prost(message, optional, tag = "9")]
+    pub inventory: ::core::option::Option<MirrorInventory>,
+}
+/// Accounts for everything that a mirror selects at its source. It compares offsets, and reads no
+/// records.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MirrorInventory {
+    /// All items, ordered by subject and name. No limit shortens this list.
+    #[prost(message, repeated, tag = "1")]
+    pub items: ::prost::alloc::vec::Vec<MirrorItem>,
+    /// The counts of topics. A list that may be incomplete counts as one unknown item of its kind.
+    #[prost(message, optional, tag = "2")]
+    pub topics: ::core::option::Option<MirrorCounts>,
+    /// The counts of partitions.
+    #[prost(message, optional, tag = "3")]
+    pub partitions: ::core::option::Option<MirrorCounts>,
+    /// The counts of groups.
+    #[prost(message, optional, tag = "4")]
+    pub groups: ::core::option::Option<MirrorCounts>,
+    /// The counts of queues.
+    #[prost(message, optional, tag = "5")]
+    pub queues: ::core::option::Option<MirrorCounts>,
+}
+/// The number of items of one kind, by coverage.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirrorCounts {
+    /// The items that agree with the source.
+    #[prost(int64, tag = "1")]
+    pub copied: i64,
+    /// The items that differ from the source.
+    #[prost(int64, tag = "2")]
+    pub different: i64,
+    /// The items that could not be compared.
+    #[prost(int64, tag = "3")]
+    pub unknown: i64,
+}
+/// The result of comparing one topic, partition, group or queue with the source.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirrorItem {
+    /// The kind of item.
+    #[prost(enumeration = "MirrorSubject", tag = "1")]
+    pub subject: i32,
+    /// The name of the topic, group or queue at the source. Empty for a list.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// The index of a partition.
+    #[prost(int32, optional, tag = "3")]
+    pub partition: ::core::option::Option<i32>,
+    /// The result.
+    #[prost(enumeration = "MirrorCoverage", tag = "4")]
+    pub coverage: i32,
+    /// The cause and the remedy. Usually empty if the item is copied.
+    #[prost(string, tag = "5")]
+    pub detail: ::prost::alloc::string::String,
 }
 /// The progress of one topic.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4157,6 +4212,9 @@ pub struct MirroredTopic {
     /// The partitions, ordered by index.
     #[prost(message, repeated, tag = "8")]
     pub partitions: ::prost::alloc::vec::Vec<MirroredPartition>,
+    /// The topic's UUID at the source. Empty if the source has no topic ids.
+    #[prost(string, tag = "9")]
+    pub source_topic_id: ::prost::alloc::string::String,
 }
 /// The progress of one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4203,6 +4261,10 @@ pub struct GetMirrorRequest {
     /// The mirror.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
+    /// If true, the broker reads the source's topics, groups and queues now, and sets
+    /// `Mirror.inventory`. A source that does not respond delays the call by 5 seconds.
+    #[prost(bool, tag = "2")]
+    pub take_inventory: bool,
 }
 /// Response for `GetMirror`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4248,7 +4310,7 @@ pub struct ResumeMirrorRequest {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResumeMirrorResponse {}
 /// Request for `VerifyMirror`.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct VerifyMirrorRequest {
     /// The mirror.
     #[prost(string, tag = "1")]
@@ -4256,12 +4318,65 @@ pub struct VerifyMirrorRequest {
     /// The topic's name at the source.
     #[prost(string, tag = "2")]
     pub topic: ::prost::alloc::string::String,
-    /// The partition index.
+    /// The partition index. The call fails if it finds no difference, but cannot compare all offsets.
     #[prost(int32, tag = "3")]
     pub partition: i32,
+    /// Up to 100 partitions to compare in parallel. If there is any, `topic` and `partition` are
+    /// ignored, and the response sets only `partitions`.
+    #[prost(message, repeated, tag = "4")]
+    pub partitions: ::prost::alloc::vec::Vec<SourcePartition>,
+}
+/// A partition of a mirror's source.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SourcePartition {
+    /// The topic's name at the source.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// The partition index.
+    #[prost(int32, tag = "2")]
+    pub partition: i32,
+}
+/// The result of comparing one partition with its source. The partition is copied only if it has no
+/// `difference_offset`, no `uncompared` offsets and no `error`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct VerifiedPartition {
+    /// The first compared offset.
+    #[prost(int64, tag = "1")]
+    pub start_offset: i64,
+    /// The offset after the last compared one.
+    #[prost(int64, tag = "2")]
+    pub end_offset: i64,
+    /// The number of records that were equal in the source and the copy.
+    #[prost(int64, tag = "3")]
+    pub equal_records: i64,
+    /// The first offset at which the source and the copy differ.
+    #[prost(int64, optional, tag = "4")]
+    pub difference_offset: ::core::option::Option<i64>,
+    /// A description of the difference at `difference_offset`.
+    #[prost(string, tag = "5")]
+    pub difference: ::prost::alloc::string::String,
+    /// The offsets that could not be compared.
+    #[prost(message, repeated, tag = "6")]
+    pub uncompared: ::prost::alloc::vec::Vec<UncomparedOffsets>,
+    /// The reason why the comparison has failed. No other field is then set.
+    #[prost(string, optional, tag = "7")]
+    pub error: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// A range of offsets that a verification could not compare.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UncomparedOffsets {
+    /// The first offset.
+    #[prost(int64, tag = "1")]
+    pub start_offset: i64,
+    /// The offset after the last one.
+    #[prost(int64, tag = "2")]
+    pub end_offset: i64,
+    /// The cause, with the remedy if there is one.
+    #[prost(string, tag = "3")]
+    pub cause: ::prost::alloc::string::String,
 }
 /// Response for `VerifyMirror`.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct VerifyMirrorResponse {
     /// The first offset that both the source and the copy have.
     #[prost(int64, tag = "1")]
@@ -4278,6 +4393,9 @@ pub struct VerifyMirrorResponse {
     /// A description of the difference at `difference_offset`.
     #[prost(string, tag = "5")]
     pub difference: ::prost::alloc::string::String,
+    /// One result for each of the request's `partitions`, in their order.
+    #[prost(message, repeated, tag = "6")]
+    pub partitions: ::prost::alloc::vec::Vec<VerifiedPartition>,
 }
 /// Request for `PromoteMirror`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4312,6 +4430,10 @@ pub struct PromoteMirrorResponse {
     /// The same as `Mirror.checkpoint_time_ms`.
     #[prost(int64, optional, tag = "4")]
     pub checkpoint_time_ms: ::core::option::Option<i64>,
+    /// The selected topics, with their groups and queues. After a promotion with `accept_loss`, the
+    /// items that are not copied are the possible loss.
+    #[prost(message, optional, tag = "5")]
+    pub inventory: ::core::option::Option<MirrorInventory>,
 }
 /// Request for `DeleteMirror`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4323,6 +4445,105 @@ pub struct DeleteMirrorRequest {
 /// Response for `DeleteMirror`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteMirrorResponse {}
+/// The offsets of one partition that the new primary lacks.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UncopiedOffsets {
+    /// The first such offset.
+    #[prost(int64, tag = "1")]
+    pub start_offset: i64,
+    /// The end of the log. It equals `start_offset` if the new primary lacks nothing.
+    #[prost(int64, tag = "2")]
+    pub end_offset: i64,
+    /// Whether the log ends in an open transaction, or in records that are not replicated yet.
+    #[prost(bool, tag = "3")]
+    pub unsettled: bool,
+}
+/// Request for `PlanReversal`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PlanReversalRequest {
+    /// The topic's UUID.
+    #[prost(string, tag = "1")]
+    pub topic_id: ::prost::alloc::string::String,
+    /// The offset at which the new primary has promoted each partition. Empty if it has no promoted
+    /// topic with this `MirroredTopic.source_topic_id`.
+    #[prost(int64, repeated, tag = "2")]
+    pub promoted_ends: ::prost::alloc::vec::Vec<i64>,
+    /// The configuration of the new primary's mirror. Only its patterns of topics are used.
+    #[prost(message, optional, tag = "3")]
+    pub config: ::core::option::Option<MirrorConfig>,
+}
+/// Response for `PlanReversal`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PlanReversalResponse {
+    /// The next step.
+    #[prost(enumeration = "ReversalStep", tag = "1")]
+    pub step: i32,
+    /// The topic's revision.
+    #[prost(int64, tag = "2")]
+    pub revision: i64,
+    /// Whether the ends are final: every leader rejects writes, and no partition is unsettled.
+    #[prost(bool, tag = "3")]
+    pub stopped: bool,
+    /// Ordered by partition index. Empty for `REVERSAL_STEP_SKIP` and `REVERSAL_STEP_REPLACED`.
+    #[prost(message, repeated, tag = "4")]
+    pub partitions: ::prost::alloc::vec::Vec<UncopiedOffsets>,
+}
+/// Request for `ReplaceTopic`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReplaceTopicRequest {
+    /// A mirror of this cluster that has reached the new primary.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The topic's UUID.
+    #[prost(string, tag = "2")]
+    pub topic_id: ::prost::alloc::string::String,
+    /// The same as `PlanReversalRequest.promoted_ends`.
+    #[prost(int64, repeated, tag = "3")]
+    pub promoted_ends: ::prost::alloc::vec::Vec<i64>,
+    /// The call fails unless the topic still has this revision.
+    #[prost(int64, tag = "4")]
+    pub revision: i64,
+    /// The offsets that the caller has saved, ordered by partition index. The call fails unless they
+    /// cover all uncopied offsets.
+    #[prost(message, repeated, tag = "5")]
+    pub saved: ::prost::alloc::vec::Vec<UncopiedOffsets>,
+}
+/// Response for `ReplaceTopic`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReplaceTopicResponse {}
+/// A group's committed offset in one partition of a replaced topic.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CarriedOffset {
+    /// The partition index.
+    #[prost(int32, tag = "1")]
+    pub partition: i32,
+    /// The offset of the next record to read.
+    #[prost(int64, tag = "2")]
+    pub offset: i64,
+    /// The string that is stored with the offset.
+    #[prost(string, tag = "3")]
+    pub metadata: ::prost::alloc::string::String,
+}
+/// Request for `CarryOffsets`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CarryOffsetsRequest {
+    /// The UUID of the replaced topic.
+    #[prost(string, tag = "1")]
+    pub topic_id: ::prost::alloc::string::String,
+    /// The group, as `namespace/name`.
+    #[prost(string, tag = "2")]
+    pub group: ::prost::alloc::string::String,
+    /// The group's offsets in the replaced topic.
+    #[prost(message, repeated, tag = "3")]
+    pub offsets: ::prost::alloc::vec::Vec<CarriedOffset>,
+}
+/// Response for `CarryOffsets`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CarryOffsetsResponse {
+    /// False if the group has refused an offset, as it does while it has members.
+    #[prost(bool, tag = "1")]
+    pub accepted: bool,
+}
 /// Request for `GetTopicReadOnly`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetTopicReadOnlyRequest {
@@ -4353,6 +4574,96 @@ pub struct SetTopicReadOnlyRequest {
 /// Response for `SetTopicReadOnly`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SetTopicReadOnlyResponse {}
+/// The kind of a `MirrorItem`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MirrorSubject {
+    /// Never sent.
+    Unspecified = 0,
+    /// The list of the source's topics, which may be incomplete.
+    AllTopics = 1,
+    /// A topic.
+    Topic = 2,
+    /// A partition of a topic.
+    Partition = 3,
+    /// The list of the source's groups, which may be incomplete.
+    AllGroups = 4,
+    /// A consumer group.
+    Group = 5,
+    /// The list of the source's queues, which may be incomplete.
+    AllQueues = 6,
+    /// A queue, or a share group of Kafka.
+    Queue = 7,
+}
+impl MirrorSubject {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MIRROR_SUBJECT_UNSPECIFIED",
+            Self::AllTopics => "MIRROR_SUBJECT_ALL_TOPICS",
+            Self::Topic => "MIRROR_SUBJECT_TOPIC",
+            Self::Partition => "MIRROR_SUBJECT_PARTITION",
+            Self::AllGroups => "MIRROR_SUBJECT_ALL_GROUPS",
+            Self::Group => "MIRROR_SUBJECT_GROUP",
+            Self::AllQueues => "MIRROR_SUBJECT_ALL_QUEUES",
+            Self::Queue => "MIRROR_SUBJECT_QUEUE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MIRROR_SUBJECT_UNSPECIFIED" => Some(Self::Unspecified),
+            "MIRROR_SUBJECT_ALL_TOPICS" => Some(Self::AllTopics),
+            "MIRROR_SUBJECT_TOPIC" => Some(Self::Topic),
+            "MIRROR_SUBJECT_PARTITION" => Some(Self::Partition),
+            "MIRROR_SUBJECT_ALL_GROUPS" => Some(Self::AllGroups),
+            "MIRROR_SUBJECT_GROUP" => Some(Self::Group),
+            "MIRROR_SUBJECT_ALL_QUEUES" => Some(Self::AllQueues),
+            "MIRROR_SUBJECT_QUEUE" => Some(Self::Queue),
+            _ => None,
+        }
+    }
+}
+/// The result of a `MirrorItem`. Only `MIRROR_COVERAGE_COPIED` is a success.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MirrorCoverage {
+    /// Never sent.
+    Unspecified = 0,
+    /// Both sides were read, and they agree.
+    Copied = 1,
+    /// The copy lags or differs.
+    Different = 2,
+    /// One side could not be read.
+    Unknown = 3,
+}
+impl MirrorCoverage {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MIRROR_COVERAGE_UNSPECIFIED",
+            Self::Copied => "MIRROR_COVERAGE_COPIED",
+            Self::Different => "MIRROR_COVERAGE_DIFFERENT",
+            Self::Unknown => "MIRROR_COVERAGE_UNKNOWN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MIRROR_COVERAGE_UNSPECIFIED" => Some(Self::Unspecified),
+            "MIRROR_COVERAGE_COPIED" => Some(Self::Copied),
+            "MIRROR_COVERAGE_DIFFERENT" => Some(Self::Different),
+            "MIRROR_COVERAGE_UNKNOWN" => Some(Self::Unknown),
+            _ => None,
+        }
+    }
+}
 /// The state of a mirrored topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -4395,6 +4706,52 @@ impl MirrorState {
             "MIRROR_STATE_PAUSED" => Some(Self::Paused),
             "MIRROR_STATE_FAILED" => Some(Self::Failed),
             "MIRROR_STATE_PROMOTED" => Some(Self::Promoted),
+            _ => None,
+        }
+    }
+}
+/// The step that prepares a former primary's topic for a mirror in the reverse direction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ReversalStep {
+    /// Never sent.
+    Unspecified = 0,
+    /// The topic is not selected, or has no records that clients have written here.
+    Skip = 1,
+    /// The new primary has all records, so the mirror can continue the topic.
+    Continue = 2,
+    /// Save the uncopied records, and call `ReplaceTopic`.
+    Replace = 3,
+    /// `ReplaceTopic` has succeeded for this topic.
+    Replaced = 4,
+    /// The new primary has no promoted copy of the topic. All records count as uncopied, and the topic
+    /// stays as it is.
+    Keep = 5,
+}
+impl ReversalStep {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "REVERSAL_STEP_UNSPECIFIED",
+            Self::Skip => "REVERSAL_STEP_SKIP",
+            Self::Continue => "REVERSAL_STEP_CONTINUE",
+            Self::Replace => "REVERSAL_STEP_REPLACE",
+            Self::Replaced => "REVERSAL_STEP_REPLACED",
+            Self::Keep => "REVERSAL_STEP_KEEP",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "REVERSAL_STEP_UNSPECIFIED" => Some(Self::Unspecified),
+            "REVERSAL_STEP_SKIP" => Some(Self::Skip),
+            "REVERSAL_STEP_CONTINUE" => Some(Self::Continue),
+            "REVERSAL_STEP_REPLACE" => Some(Self::Replace),
+            "REVERSAL_STEP_REPLACED" => Some(Self::Replaced),
+            "REVERSAL_STEP_KEEP" => Some(Self::Keep),
             _ => None,
         }
     }
@@ -4558,8 +4915,9 @@ pub mod mirror_service_client {
             let path = "/headwater.v1.MirrorService/ResumeMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Compares one partition with its source. The broker reads all records of both, so set a long
-        /// deadline.
+        /// Compares partitions with their source, up to the source's ends at the start of the call. The
+        /// broker reads all records of both, so set a long deadline. A planned promotion blocks on a
+        /// difference that this call has found.
         pub async fn verify_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::VerifyMirrorRequest>,
@@ -4592,6 +4950,43 @@ pub mod mirror_service_client {
             tonic::Status,
         > {
             let path = "/headwater.v1.MirrorService/DeleteMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Returns the records of a former primary's topic that the new primary lacks, and the step that
+        /// prepares the topic for a mirror in the reverse direction. It changes nothing.
+        pub async fn plan_reversal(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PlanReversalRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PlanReversalResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/PlanReversal";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Replaces a read-only topic with an empty one, which a mirror fills with the records that both
+        /// clusters share. The mirror then deletes the replaced topic with its uncopied records, so save
+        /// those first. An interrupted call can be repeated.
+        pub async fn replace_topic(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReplaceTopicRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReplaceTopicResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/ReplaceTopic";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Copies a group's offsets from a replaced topic to its successor. An offset in the uncopied
+        /// records is lowered to their start. Offsets that a mirror has copied take precedence.
+        pub async fn carry_offsets(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CarryOffsetsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CarryOffsetsResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/CarryOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
         /// Returns whether a topic is read-only, and which mirror writes it.
@@ -4692,8 +5087,9 @@ pub mod mirror_service_server {
         > {
             Err(tonic::Status::unimplemented("ResumeMirror"))
         }
-        /// Compares one partition with its source. The broker reads all records of both, so set a long
-        /// deadline.
+        /// Compares partitions with their source, up to the source's ends at the start of the call. The
+        /// broker reads all records of both, so set a long deadline. A planned promotion blocks on a
+        /// difference that this call has found.
         async fn verify_mirror(
             &self,
             request: tonic::Request<super::VerifyMirrorRequest>,
@@ -4724,6 +5120,40 @@ pub mod mirror_service_server {
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("DeleteMirror"))
+        }
+        /// Returns the records of a former primary's topic that the new primary lacks, and the step that
+        /// prepares the topic for a mirror in the reverse direction. It changes nothing.
+        async fn plan_reversal(
+            &self,
+            request: tonic::Request<super::PlanReversalRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PlanReversalResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("PlanReversal"))
+        }
+        /// Replaces a read-only topic with an empty one, which a mirror fills with the records that both
+        /// clusters share. The mirror then deletes the replaced topic with its uncopied records, so save
+        /// those first. An interrupted call can be repeated.
+        async fn replace_topic(
+            &self,
+            request: tonic::Request<super::ReplaceTopicRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReplaceTopicResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ReplaceTopic"))
+        }
+        /// Copies a group's offsets from a replaced topic to its successor. An offset in the uncopied
+        /// records is lowered to their start. Offsets that a mirror has copied take precedence.
+        async fn carry_offsets(
+            &self,
+            request: tonic::Request<super::CarryOffsetsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CarryOffsetsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("CarryOffsets"))
         }
         /// Returns whether a topic is read-only, and which mirror writes it.
         async fn get_topic_read_only(
@@ -4920,6 +5350,39 @@ pub mod mirror_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as MirrorService>::delete_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/PlanReversal" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::plan_reversal(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/ReplaceTopic" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::replace_topic(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/CarryOffsets" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::carry_offsets(inner, request)
                     })
                 }
                 "/headwater.v1.MirrorService/GetTopicReadOnly" => {

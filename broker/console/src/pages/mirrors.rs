@@ -1,6 +1,9 @@
 //! The page that lists all mirrors, and the page that shows one mirror's progress.
 
-use headwater_proto::v1::{Mirror, MirrorConfig, MirrorState, MirroredTopic};
+use headwater_proto::v1::{
+    Mirror, MirrorConfig, MirrorCoverage, MirrorInventory, MirrorItem, MirrorState, MirrorSubject,
+    MirroredTopic,
+};
 use maud::{Markup, html};
 
 use crate::call::{Call, PAGE_ROWS, Reply, mirror_link, topic_link};
@@ -47,7 +50,7 @@ pub(crate) async fn show_list(call: &Call) -> Reply {
 pub(crate) async fn show(call: &Call) -> Reply {
     let mirror = call
         .broker()
-        .get_mirror(&call.principal, call.get("mirror"))
+        .take_mirror_inventory(&call.principal, call.get("mirror"))
         .await?;
     let now_ms = call.broker().wall_ms();
     let first = mirror
@@ -59,7 +62,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
     let body = html! {
         h1 data-refresh="10" { (mirror.name) " " (states(&mirror)) }
         @if mirror.paused { p .notice .warning { "The mirror is paused." } }
-        @for problem in &mirror.problems { p .notice .warning { (exact(problem)) } }
+        @for problem in mirror.problems.iter().take(PAGE_ROWS) { p .notice .warning { (exact(problem)) } }
+        (omitted(mirror.problems.len(), &mirror.name))
         dl .figures {
             (figure("Topics", count(mirror.topics.len())))
             (figure("Lag in offsets", total_lag(&mirror)))
@@ -68,6 +72,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         @if mirror.topics.is_empty() { (empty("The mirror has found no topic yet.")) }
         @else { (table("Topics", &["Topic", "State", ">Partitions", ">Lag in offsets", ">Caught up", "Notes"], rows)) }
         (pager(call, &["mirror"], last))
+        @if let Some(it) = &mirror.inventory { h2 { "Inventory" } (inventory(it, &mirror.name)) }
         @if !mirror.ignored.is_empty() {
             h2 { "Not copied" }
             (table("Not copied", &["Setting, ACL or offset"], html! { @for text in &mirror.ignored { tr { td .prose { (exact(text)) } } } }))
@@ -82,6 +87,63 @@ pub(crate) async fn show(call: &Call) -> Reply {
         body,
     }
     .render(call)
+}
+
+fn inventory(inventory: &MirrorInventory, mirror: &str) -> Markup {
+    let kinds = [
+        ("Topics", inventory.topics),
+        ("Partitions", inventory.partitions),
+        ("Groups", inventory.groups),
+        ("Queues", inventory.queues),
+    ];
+    let counts = html! { @for (kind, counts) in kinds {
+        @let counts = counts.unwrap_or_default();
+        tr {
+            th scope="row" { (kind) }
+            @for it in [counts.copied, counts.different, counts.unknown] { td .number { (count(it)) } }
+        }
+    } };
+    let items = inventory.items.iter();
+    let mut items = Vec::from_iter(items.filter(|it| it.coverage() != MirrorCoverage::Copied));
+    // Partitions come last, because they are the most numerous.
+    items.sort_by_key(|it| it.subject() == MirrorSubject::Partition);
+    let rows = html! { @for item in items.iter().take(PAGE_ROWS) { (item_row(item)) } };
+    html! {
+        (table("Inventory", &["Kind", ">Copied", ">Different", ">Unknown"], counts))
+        @if !items.is_empty() { (table("Different or unknown", &["Item", "Result", "Cause"], rows)) }
+        (omitted(items.len(), mirror))
+    }
+}
+
+fn item_row(item: &MirrorItem) -> Markup {
+    let name = &item.name;
+    let subject = match item.subject() {
+        MirrorSubject::AllTopics => "the list of topics".to_owned(),
+        MirrorSubject::AllGroups => "the list of groups".to_owned(),
+        MirrorSubject::AllQueues => "the list of queues".to_owned(),
+        MirrorSubject::Topic => format!("topic {name}"),
+        MirrorSubject::Partition => format!("partition {name}/{}", item.partition()),
+        MirrorSubject::Group => format!("group {name}"),
+        MirrorSubject::Queue => format!("queue {name}"),
+        MirrorSubject::Unspecified => name.clone(),
+    };
+    let result = match item.coverage() {
+        MirrorCoverage::Different => "different",
+        _ => "unknown",
+    };
+    html! { tr {
+        th scope="row" { (exact(&subject)) }
+        td { (badge("warning", result)) }
+        td .prose { (exact(&item.detail)) }
+    } }
+}
+
+/// Says how many of `total` entries a list of [`PAGE_ROWS`] leaves out.
+fn omitted(total: usize, mirror: &str) -> Markup {
+    html! { @if total > PAGE_ROWS { p .muted {
+        (count(total - PAGE_ROWS)) " more are not shown. "
+        code { "headwater mirror describe " (quote(mirror)) " -o json" } " lists all."
+    } } }
 }
 
 fn topic_row(topic: &MirroredTopic, now_ms: i64) -> Markup {

@@ -105,6 +105,18 @@ pub struct QueuePartition {
     /// diverges from that log.
     #[prost(message, repeated, tag = "7")]
     pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
+    /// Present if this state derives from a start offset that a mirror has copied. Feature level 14.
+    #[prost(message, optional, tag = "8")]
+    pub copied: ::core::option::Option<CopiedStart>,
+}
+/// The start offset of a mirror's source, as last copied.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CopiedStart {
+    #[prost(uint64, tag = "1")]
+    pub offset: u64,
+    /// The metadata revision at which the checkpoint started.
+    #[prost(uint64, tag = "2")]
+    pub serial: u64,
 }
 /// The first offset of a leader epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -476,6 +488,10 @@ pub struct PartitionOffset {
     /// a client's commit. Feature level 13.
     #[prost(uint64, tag = "6")]
     pub checkpoint: u64,
+    /// For a client's commit in a mirrored topic, the last offset that the group had both here and at the source, or -1 if
+    /// there was none. Absent if the commit replaces one from before the topic was mirrored. Feature level 14.
+    #[prost(sint64, optional, tag = "7")]
+    pub baseline: ::core::option::Option<i64>,
 }
 /// A completed rebalance of a Kafka group.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -16,6 +16,9 @@ pub struct Mirror {
     pub paused: bool,
     #[prost(int64, optional, tag = "6")]
     pub checkpoint_time_ms: ::core::option::Option<i64>,
+    /// The selected topics that were seen at the source, but have no copy. Ordered by name. Level 14.
+    #[prost(string, repeated, tag = "7")]
+    pub uncopied_topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// The part of a mirror that its administrator sets.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -91,6 +94,16 @@ pub mod mirror_link {
         #[prost(message, tag = "9")]
         Promoted(Promoted),
     }
+}
+/// The relation of a replaced topic to the topic that has taken its name.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Replacement {
+    /// The id of the topic that has taken the name.
+    #[prost(bytes = "vec", tag = "1")]
+    pub successor: ::prost::alloc::vec::Vec<u8>,
+    /// For each partition of the successor, the offset below which its source has this topic's records.
+    #[prost(uint64, repeated, tag = "2")]
+    pub shared_ends: ::prost::alloc::vec::Vec<u64>,
 }
 /// The progress of a topic towards its first checkpoint, which is the first copy of the groups' offsets in it. A topic
 /// is "adopted" if it already had records when it was linked to its source.
@@ -1097,7 +1110,10 @@ pub struct ChangeMirror {
     /// The command is rejected if the mirror has another id.
     #[prost(uint64, tag = "2")]
     pub id: u64,
-    #[prost(oneof = "change_mirror::Change", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
+    #[prost(
+        oneof = "change_mirror::Change",
+        tags = "3, 4, 5, 6, 7, 8, 9, 10, 22, 23, 20, 21"
+    )]
     pub change: ::core::option::Option<change_mirror::Change>,
 }
 /// Nested message and enum types in `ChangeMirror`.
@@ -1122,7 +1138,32 @@ pub mod change_mirror {
         SetLinks(super::SetLinks),
         #[prost(message, tag = "10")]
         Delete(super::DeleteMirror),
+        /// Level 14.
+        #[prost(message, tag = "22")]
+        ReplaceTopic(super::ReplaceTopic),
+        /// Level 14.
+        #[prost(message, tag = "23")]
+        DeleteReplaced(super::DeleteTopic),
+        /// Level 14.
+        #[prost(message, tag = "20")]
+        SetUncopiedTopics(super::SetUncopiedTopics),
+        #[prost(message, tag = "21")]
+        RecordEvents(super::RecordMirrorEvents),
     }
+}
+/// Renames a read-only topic, and creates an empty read-only topic under its former name.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReplaceTopic {
+    #[prost(bytes = "vec", tag = "1")]
+    pub id: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint64, tag = "2")]
+    pub expected_revision: u64,
+    #[prost(message, optional, tag = "3")]
+    pub replacement: ::core::option::Option<Replacement>,
+    #[prost(string, tag = "4")]
+    pub default_namespace: ::prost::alloc::string::String,
+    #[prost(int64, tag = "5")]
+    pub create_time_ms: i64,
 }
 /// Creates a read-only topic, together with the `MirrorLink` that ties it to its source topic.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1148,6 +1189,34 @@ pub struct LinkUpdate {
     pub expected_revision: u64,
     #[prost(message, optional, tag = "3")]
     pub link: ::core::option::Option<MirrorLink>,
+}
+/// Replaces `Mirror.uncopied_topics`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetUncopiedTopics {
+    #[prost(string, repeated, tag = "1")]
+    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Adds events of a mirror's partitions to the recorded findings.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RecordMirrorEvents {
+    #[prost(message, repeated, tag = "1")]
+    pub missed: ::prost::alloc::vec::Vec<MirrorEvent>,
+    #[prost(message, repeated, tag = "2")]
+    pub written: ::prost::alloc::vec::Vec<MirrorEvent>,
+    #[prost(int64, tag = "3")]
+    pub time_ms: i64,
+}
+/// A range of the source's offsets that the copy lacks.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirrorEvent {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    #[prost(uint64, tag = "3")]
+    pub start: u64,
+    #[prost(uint64, tag = "4")]
+    pub end: u64,
 }
 /// Removes a mirror, and the `MirrorLink` of each of its topics.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1550,6 +1619,9 @@ pub struct Topic {
     /// Level 13.
     #[prost(message, optional, tag = "11")]
     pub link: ::core::option::Option<MirrorLink>,
+    /// Set once another topic has taken the name of this one. Level 14.
+    #[prost(message, optional, tag = "12")]
+    pub replacement: ::core::option::Option<Replacement>,
 }
 /// A partition's replicas and leadership. Replicas are broker ids.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1696,6 +1768,10 @@ pub enum EventKind {
     Unspecified = 0,
     /// Committed records may have been lost.
     Loss = 1,
+    /// A mirror's source deleted records before they were copied.
+    RecordsMissed = 2,
+    /// The source of a promoted topic has offsets that were not copied.
+    SourceWritten = 3,
 }
 impl EventKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1706,6 +1782,8 @@ impl EventKind {
         match self {
             Self::Unspecified => "EVENT_KIND_UNSPECIFIED",
             Self::Loss => "EVENT_KIND_LOSS",
+            Self::RecordsMissed => "EVENT_KIND_RECORDS_MISSED",
+            Self::SourceWritten => "EVENT_KIND_SOURCE_WRITTEN",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1713,6 +1791,8 @@ impl EventKind {
         match value {
             "EVENT_KIND_UNSPECIFIED" => Some(Self::Unspecified),
             "EVENT_KIND_LOSS" => Some(Self::Loss),
+            "EVENT_KIND_RECORDS_MISSED" => Some(Self::RecordsMissed),
+            "EVENT_KIND_SOURCE_WRITTEN" => Some(Self::SourceWritten),
             _ => None,
         }
     }

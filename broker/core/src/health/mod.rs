@@ -16,7 +16,7 @@ pub use cluster::{ClusterView, cluster_findings};
 pub use damage::DamagedReplica;
 pub use finding::{Finding, Severity};
 pub use reason::FindingReason;
-pub use recorded::loss_finding;
+pub use recorded::{loss_finding, mirror_findings};
 pub use report::{HealthReport, ReportedFinding};
 pub use security::security_findings;
 pub use summary::summarize;

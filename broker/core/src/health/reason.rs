@@ -276,11 +276,17 @@ findings! {
         "A mirrored topic was recreated or truncated at the source. The copy stays readable, and no longer grows.",
         "promote the topic to keep this copy, or delete it to copy it again; `headwater mirror describe` lists the topics";
     MirrorRecordsMissed "MIRROR_RECORDS_MISSED" Warning,
-        "The source deleted records before the mirror had copied them. Clears after a day.",
-        "raise the source's retention or the mirror's rate limit; consumers of the copy never get these records";
+        "The source deleted records before the mirror had copied them. The finding names their offsets, and stays until it is cleared.",
+        "raise the source's retention or the mirror's rate limit; consumers of the copy never get these records. Then run `headwater cluster clear-findings`";
     MirrorSourceWritten "MIRROR_SOURCE_WRITTEN" Critical,
-        "The source of a promoted topic has offsets that were not copied.",
-        "move the remaining producers to this cluster and produce those records again; `headwater mirror delete` ends this check";
+        "The source of a promoted topic has offsets that were not copied. The finding names them, and stays until it is cleared.",
+        "move the remaining producers to this cluster and produce those records again. The check continues until the mirror is deleted. Then run `headwater cluster clear-findings`";
+    MirrorPaused "MIRROR_PAUSED" Warning,
+        "A mirror or some of its topics are paused, by a command or by an interrupted promotion. Their copies fall behind.",
+        "repeat the promotion if it was interrupted, or run `headwater mirror resume`";
+    MirrorGroupConflict "MIRROR_GROUP_CONFLICT" Warning,
+        "A group has committed both at a mirror's source and in the copy. That blocks a planned promotion.",
+        "choose one of the two offsets; `headwater mirror describe` shows both, and the commands";
     DeadLettersBlocked "DEAD_LETTERS_BLOCKED" Warning,
         "A queue cannot write to its dead-letter topic. The failed records stay unfinished, and stop their partition at its limit.",
         "repair the topic or choose another; `headwater queue edit` creates a missing one and enables it for dead letters";

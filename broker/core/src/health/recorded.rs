@@ -19,6 +19,8 @@ impl From<EventKind> for Reason {
     fn from(kind: EventKind) -> Reason {
         match kind {
             EventKind::Loss => Reason::DataLossPossible,
+            EventKind::RecordsMissed => Reason::MirrorRecordsMissed,
+            EventKind::SourceWritten => Reason::MirrorSourceWritten,
         }
     }
 }
@@ -26,8 +28,30 @@ impl From<EventKind> for Reason {
 /// Returns one finding for all losses of records that no administrator has cleared yet.
 /// `format_time` takes Unix milliseconds.
 pub fn loss_finding(image: &Image, format_time: fn(i64) -> String) -> Option<Finding> {
+    let summary = "acknowledged records may be missing";
+    merged_finding(image, EventKind::Loss, summary, format_time)
+}
+
+/// Returns one finding for each kind of event that mirrors have recorded, and that no administrator
+/// has cleared yet.
+pub fn mirror_findings(image: &Image, format_time: fn(i64) -> String) -> Vec<Finding> {
+    let missed = "the source deleted records before they were copied";
+    let written = "the source of a promoted topic has uncopied records";
+    let findings = [
+        merged_finding(image, EventKind::RecordsMissed, missed, format_time),
+        merged_finding(image, EventKind::SourceWritten, written, format_time),
+    ];
+    findings.into_iter().flatten().collect()
+}
+
+fn merged_finding(
+    image: &Image,
+    kind: EventKind,
+    summary: &str,
+    format_time: fn(i64) -> String,
+) -> Option<Finding> {
     let mut losses = image.recorded_findings(None);
-    losses.retain(|finding| finding.key.kind == EventKind::Loss);
+    losses.retain(|finding| finding.key.kind == kind);
     let revision = losses.first()?.revision;
     let (mut topics, mut descriptions) = (Vec::new(), Vec::new());
     for loss in losses.iter().take(PARTITIONS_NAMED_MAX) {
@@ -44,19 +68,17 @@ pub fn loss_finding(image: &Image, format_time: fn(i64) -> String) -> Option<Fin
         descriptions.push(format!("{topic}/{} {description}", partition.index));
     }
     let (count, descriptions) = (losses.len(), descriptions.join("; "));
-    let finding = |message| Finding::new(EventKind::Loss.into(), topics.join(", "), message);
+    let finding = |message| Finding::new(kind.into(), topics.join(", "), message);
     let finding = if count <= PARTITIONS_NAMED_MAX {
-        finding(format!(
-            "acknowledged records may be missing in {descriptions}"
-        ))
+        finding(format!("{summary} in {descriptions}"))
     } else {
         finding(format!(
-            "acknowledged records may be missing in {count} partitions, of which only the latest \
+            "{summary} in {count} partitions, of which only the latest \
              {PARTITIONS_NAMED_MAX} are shown: {descriptions}"
         ))
         .with_remedy(format!(
             "list the partitions with `headwater cluster clear-findings --dry-run`, and {}",
-            Reason::DataLossPossible.remedy()
+            Reason::from(kind).remedy()
         ))
     };
     Some(finding.with_arguments(["--revision", &revision.0.to_string()]))
@@ -70,6 +92,8 @@ fn describe(loss: &RecordedFinding, format_time: fn(i64) -> String) -> String {
     };
     match loss.event_count {
         1 => format!("{offsets} ({last_time})"),
+        // A source that is still written extends one range, which is not a series of losses.
+        _ if loss.key.kind == EventKind::SourceWritten => format!("{offsets} ({last_time})"),
         count => {
             let first_time = format_time(loss.first_time_ms);
             format!("{offsets} ({count} losses from {first_time} to {last_time})")

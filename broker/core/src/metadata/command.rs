@@ -24,7 +24,7 @@ use super::impairment::Impairment;
 use super::in_sync::AlterIsr;
 use super::kafka_config::AlterGroupSettings;
 use super::log_ends::ReportLogEnds;
-use super::mirror::{ChangeMirror, MirrorConfig};
+use super::mirror::{ChangeMirror, MirrorChange, MirrorConfig};
 use super::moves::MoveReplicas;
 use super::repair::ReportReplicas;
 use super::tier::CommitTierHeads;
@@ -251,6 +251,15 @@ impl Command {
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::ReportReplicas(_) => REPAIR_LEVEL,
             Command::ChangeSecurity(change) => change.feature_level(),
+            Command::ChangeMirror(command) if command.change.needs_gaps_level() => GAPS_LEVEL,
+            Command::ChangeMirror(command)
+                if matches!(
+                    *command.change,
+                    MirrorChange::ReplaceTopic(_) | MirrorChange::DeleteReplaced(_)
+                ) =>
+            {
+                GAPS_LEVEL
+            }
             Command::ScheduleCleanup { .. }
             | Command::ResumeCleanup
             | Command::AlterGroupSettings(_)

@@ -15,6 +15,10 @@ use crate::ids::{Revision, TopicId};
 pub enum EventKind {
     /// Committed records may have been lost.
     Loss,
+    /// A mirror's source deleted records before they were copied.
+    RecordsMissed,
+    /// The source of a promoted topic has offsets that were not copied.
+    SourceWritten,
 }
 
 impl EventKind {

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::command::{Command, CreateTopic, UpdateTopic};
+use super::command::{Command, CreateTopic, DeleteTopic, UpdateTopic};
 use super::entities::Topic;
+use super::replacement::ReplaceTopic;
 use super::topic_config::EffectiveConfig;
 use crate::ids::{Revision, TopicId};
 
@@ -24,6 +26,9 @@ pub struct Mirror {
     /// The Unix time at which the last recorded checkpoint read the source's group offsets, to copy
     /// them to this cluster. Later checkpoints may have completed without being recorded here yet.
     pub checkpoint_time_ms: Option<i64>,
+    /// The selected topics that were seen at the source, but have no copy, ordered by name. They
+    /// are stored so that a forced promotion can name them when the source is gone.
+    pub uncopied_topics: Vec<String>,
 }
 
 impl Mirror {
@@ -172,8 +177,43 @@ pub enum MirrorChange {
     SetLinks {
         updates: Vec<LinkUpdate>,
     },
+    /// Renames a read-only topic, and creates an empty read-only successor under its former name.
+    ReplaceTopic(ReplaceTopic),
+    /// Deletes a replaced topic. It is rejected until the successor has caught up with its source.
+    DeleteReplaced(DeleteTopic),
     /// Unlinks all topics. Those that were not promoted stay read-only.
     Delete,
+    /// Replaces [`Mirror::uncopied_topics`].
+    SetUncopiedTopics {
+        names: Vec<String>,
+    },
+    /// Adds events to the recorded findings. An event that a finding already covers has no effect,
+    /// so the command can be repeated.
+    RecordEvents {
+        /// See [`EventKind::RecordsMissed`](super::EventKind::RecordsMissed).
+        missed: Vec<MirrorEvent>,
+        /// See [`EventKind::SourceWritten`](super::EventKind::SourceWritten).
+        written: Vec<MirrorEvent>,
+        time_ms: i64,
+    },
+}
+
+impl MirrorChange {
+    /// Whether only the feature level `GAPS_LEVEL` can store this change.
+    pub(super) fn needs_gaps_level(&self) -> bool {
+        matches!(
+            self,
+            MirrorChange::SetUncopiedTopics { .. } | MirrorChange::RecordEvents { .. }
+        )
+    }
+}
+
+/// A range of the source's offsets that the copy lacks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct MirrorEvent {
+    pub partition: PartitionKey,
+    pub start: Offset,
+    pub end: Offset,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -191,10 +231,11 @@ impl Topic {
     }
 
     /// Returns the limits on age and size. A mirrored topic has none, because its log start follows
-    /// the source's.
+    /// the source's. Nor has a replaced topic, whose records its successor still needs.
     pub fn retention_limits(&self, effective: &EffectiveConfig) -> (Option<u64>, Option<u64>) {
         match self.unpromoted_link() {
             Some(_) => (None, None),
+            None if self.replacement.is_some() => (None, None),
             None => effective.retention_limits(),
         }
     }

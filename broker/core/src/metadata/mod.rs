@@ -29,6 +29,7 @@ mod moves;
 mod racks;
 mod rejected;
 mod repair;
+mod replacement;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tier;
@@ -76,6 +77,7 @@ pub(crate) use log::{
 };
 pub use log::{Format, MetadataReport};
 pub use log_ends::ReportLogEnds;
+pub use mirror::MirrorEvent;
 pub use mirror::{
     ChangeMirror, CopyPhase, LinkState, LinkUpdate, Mirror, MirrorChange, MirrorConfig, MirrorLink,
     NameFilter, matches_pattern,
@@ -84,6 +86,7 @@ pub use moves::{MoveReplicas, Reassignment, ReplicaMove};
 pub(crate) use racks::Racks;
 pub use rejected::Rejected;
 pub use repair::{RepairAction, ReplicaHealth, ReportReplicas};
+pub use replacement::{ReplaceTopic, Replacement};
 pub use tier::{
     CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
 };

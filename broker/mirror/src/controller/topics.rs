@@ -1,6 +1,8 @@
 //! Creates a local topic for each mirrored topic of the source, and keeps its partition count and
 //! settings up to date.
 
+use std::collections::BTreeSet;
+
 use headwater_core::metadata::{
     CopyPhase, CreateTopic, Image, LinkState, MirrorChange, MirrorLink, Topic, TopicConfig,
     UpdateTopic,
@@ -12,8 +14,9 @@ use super::Context;
 use crate::error::MirrorError;
 use crate::limits::NAMES_PER_REQUEST_MAX;
 use crate::links::{self, Linked};
+use crate::selection::selects_topic;
 use crate::settings;
-use crate::source::{SourceError, SourceMetadata, SourceSetting, SourceTopic};
+use crate::source::{NAMESPACE_KEY, SourceError, SourceMetadata, SourceSetting, SourceTopic};
 use crate::state::Notes;
 
 /// A source topic that the mirror's patterns select, but that is not linked to a local topic yet.
@@ -47,7 +50,7 @@ pub(crate) fn unlinked<'a>(
     let included = metadata
         .topics
         .iter()
-        .filter(|(name, topic)| !topic.is_internal && mirror.config.topics.matches(name));
+        .filter(|(name, topic)| selects_topic(&mirror.config.topics, name, topic));
     let resolve = |(name, source): (&'a String, _)| {
         let local_name = image.resolve_kafka_name(name, namespace, |it| tenants.contains(it));
         let local = local_name.as_ref().ok().and_then(|it| image.topic(it));
@@ -72,12 +75,22 @@ pub(super) async fn discover(context: Context<'_>) -> Result<Notes, MirrorError>
     let mut notes = Notes::default();
     let metadata = context.source.metadata().await?;
     let linked: Vec<_> = image.linked_topics(&context.mirror.name).collect();
+    let linked_names: BTreeSet<_> = linked.iter().map(|(_, it)| it.source_name.as_str()).collect();
     for (topic, link) in linked {
         if let (LinkState::Mirroring, Some(source)) =
             (&link.state, metadata.topics.get(&link.source_name))
             && let Err(error) = follow_partitions(context, (topic, link), source).await
         {
             notes.add_topic_error(&link.source_name, &error);
+        }
+    }
+    let filter = &context.mirror.config.topics;
+    for (name, topic) in &metadata.topics {
+        let is_left_out = !topic.is_internal && !selects_topic(filter, name, topic);
+        if is_left_out && filter.matches(name) && !linked_names.contains(name.as_str()) {
+            notes.ignored.push(format!(
+                "topic {name}: the source's own topics are copied only if --topics names them"
+            ));
         }
     }
     let mut missing = unlinked(context, &image, &metadata);
@@ -93,6 +106,7 @@ pub(super) async fn discover(context: Context<'_>) -> Result<Notes, MirrorError>
             }
         }
     }
+    crate::recorded::store_uncopied_topics(context, &metadata).await?;
     Ok(notes)
 }
 
@@ -126,9 +140,11 @@ async fn create(
     settings: Result<Vec<SourceSetting>, SourceError>,
 ) -> Result<(), MirrorError> {
     let Context { host, mirror, .. } = context;
+    let reported = settings.as_deref().unwrap_or_default();
+    let name = name_at_source(unlinked.name, reported, host.default_namespace());
     let topic = CreateTopic {
         id: host.new_topic_id(),
-        name: unlinked.local_name.clone()?,
+        name: name.map_or_else(|| unlinked.local_name.clone(), Ok)?,
         default_namespace: host.default_namespace().to_owned(),
         partition_count: unlinked.source.leaders.len() as u32,
         replication_factor: None,
@@ -139,6 +155,24 @@ async fn create(
     let link = unlinked.link(context);
     host.propose(mirror.command(MirrorChange::CreateTopic { topic, link }))
         .await
+}
+
+/// Returns the topic's name with its namespace, if the source reports one. Kafka's name
+/// `shop.orders` alone could be `shop/orders` or `default/shop.orders`.
+fn name_at_source(
+    kafka_name: &str,
+    settings: &[SourceSetting],
+    default_namespace: &str,
+) -> Option<TopicName> {
+    let namespace = &settings.iter().find(|it| it.key == NAMESPACE_KEY)?.value;
+    let name = match namespace.as_str() {
+        "" => format!("{default_namespace}/{kafka_name}"),
+        _ => format!("{namespace}/{}", kafka_name.strip_prefix(namespace)?.strip_prefix('.')?),
+    };
+    // The mirror finds a copy by its Kafka name. That would differ if the topic's namespace is the
+    // default one only here.
+    let name = TopicName::parse(&name, default_namespace).ok()?;
+    (name.for_kafka(default_namespace) == kafka_name).then_some(name)
 }
 
 pub(crate) async fn copy_settings(
@@ -161,6 +195,16 @@ pub(crate) async fn copy_settings(
                 notes.ignored.push(format!(
                     "topic {}: {ignored} (local settings apply)",
                     link.source_name
+                ));
+            }
+            let reported = settings.as_deref().unwrap_or_default();
+            let namespace = context.host.default_namespace();
+            if let Some(name) = name_at_source(&link.source_name, reported, namespace)
+                && name != topic.name
+            {
+                notes.ignored.push(format!(
+                    "topic {}: its name is {name} at the source, and {} here (delete the copy to have it made again)",
+                    link.source_name, topic.name
                 ));
             }
             match copied_config(&topic.config, settings) {
@@ -204,7 +248,11 @@ pub(super) async fn update(
     let mut expected_revision = topic.revision;
     // The source has turned compaction off. The copy may have compacted records that the source
     // still has, so mark it to be compared with the source in full before a planned promotion.
-    if topic.config.has_compacting_policy() && !config.has_compacting_policy() {
+    let ends_compaction = topic.config.has_compacting_policy() && !config.has_compacting_policy();
+    // A verification may be due under the old settings only. Store that before they change.
+    let now_ms = context.host.now().wall_ms;
+    let link = topic.unpromoted_link();
+    if ends_compaction || link.is_some_and(|it| links::needs_verification((topic, it), now_ms)) {
         links::mark_in_doubt(context.host, context.mirror, topic.id).await?;
         let image = context.host.image();
         let marked = image

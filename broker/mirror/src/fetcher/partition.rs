@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use headwater_core::metadata::MirrorEvent;
 use headwater_core::replica::Rejection;
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Now, PartitionKey};
@@ -18,7 +19,7 @@ use crate::limits::{RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
 use crate::overlap::Overlap;
 use crate::report::LeaderState;
 use crate::source::{Fetched, Memory, SourceError, SourcePartition};
-use crate::state::{MissedRecords, PartitionState};
+use crate::state::PartitionState;
 
 pub(super) struct PartitionCopy {
     pub(super) key: PartitionKey,
@@ -182,6 +183,7 @@ impl PartitionCopy {
     ) -> Option<Converted> {
         let mut batches = stable_batches(fetched, self.position()?).peekable();
         self.state.progress.source_end = Some(fetched.high_watermark);
+        self.state.responded_at_ms = now.monotonic_ms;
         if fetched.high_watermark < self.end {
             self.on_truncated(now, fetched.high_watermark);
             return None;
@@ -287,6 +289,18 @@ impl PartitionCopy {
         }
     }
 
+    /// Returns the records that the copy will never get, if the source's log spans `offsets`. A
+    /// first copy misses none, because it only promises the records that the source still has.
+    pub(super) fn missed(&self, offsets: &Range<Offset>) -> Option<MirrorEvent> {
+        self.position()?;
+        let has_gap = self.end < offsets.start && offsets.start <= offsets.end;
+        (has_gap && !self.is_first_copy).then_some(MirrorEvent {
+            partition: self.key,
+            start: self.end,
+            end: offsets.start,
+        })
+    }
+
     /// Handles a fetch at an offset outside the source's log, which spans `offsets`. If the source
     /// has deleted records that were not copied, returns fillers (batches without records) that
     /// cover the offsets of those records.
@@ -310,12 +324,6 @@ impl PartitionCopy {
             self.unchecked_count += u64::from(overlap.unmatched.take().is_some());
         }
         let gap = Some(self.end..offsets.start).filter(|gap| !gap.is_empty())?;
-        if !self.is_first_copy {
-            self.state.missed = Some(MissedRecords {
-                offsets: gap.clone(),
-                noticed_ms: now.monotonic_ms,
-            });
-        }
         Some(Converted::gap(gap))
     }
 

@@ -1,10 +1,14 @@
 //! One fetch from one broker of the source, and the appends that follow.
 
+use headwater_core::metadata::Mirror;
+
 use super::partition::PartitionCopy;
 use crate::error::MirrorError;
 use crate::host::{Host, blocking};
 use crate::limits::{FETCH_INTERVAL_MS_MIN, FETCH_WAIT_MS_MAX};
+use crate::recorded;
 use crate::source::{FetchRequest, FetchResponse, Memory, NodeId, Position, Source, SourceError};
+use crate::state::MissedRecords;
 
 pub(super) struct Round {
     pub(super) leader: NodeId,
@@ -20,6 +24,7 @@ impl Round {
         mut self,
         host: &dyn Host,
         source: &dyn Source,
+        mirror: &Mirror,
         bytes_max: usize,
     ) -> Round {
         let next_at_ms = host.now().monotonic_ms + FETCH_INTERVAL_MS_MIN;
@@ -44,7 +49,7 @@ impl Round {
             "a stopped copy is part of a fetch"
         );
         let result = match source.fetch(self.leader, request).await {
-            Ok(response) => self.apply(host, source, response).await,
+            Ok(response) => self.apply(host, source, mirror, response).await,
             Err(error) => Err(error.into()),
         };
         if let Err(error) = result {
@@ -64,6 +69,7 @@ impl Round {
         &mut self,
         host: &dyn Host,
         source: &dyn Source,
+        mirror: &Mirror,
         response: FetchResponse,
     ) -> Result<(), MirrorError> {
         let FetchResponse {
@@ -102,7 +108,7 @@ impl Round {
             }
         }
         if is_outside.contains(&true) {
-            self.resolve_out_of_range(host, source, &is_outside, &memory)
+            self.resolve_out_of_range(host, source, mirror, &is_outside, &memory)
                 .await?;
         }
         Ok(())
@@ -114,6 +120,7 @@ impl Round {
         &mut self,
         host: &dyn Host,
         source: &dyn Source,
+        mirror: &Mirror,
         is_outside: &[bool],
         memory: &Memory,
     ) -> Result<(), MirrorError> {
@@ -129,6 +136,7 @@ impl Round {
         // The offsets were requested by topic name, so they could be those of a recreated topic.
         // Check the topic ids.
         let topics = source.metadata().await?.topics;
+        let mut resolved = Vec::new();
         for (copy, offsets) in copies.into_iter().zip(starts.into_iter().zip(ends)) {
             let is_same = topics
                 .get(&copy.source.topic)
@@ -136,11 +144,25 @@ impl Round {
             match offsets {
                 (Err(error), _) | (_, Err(error)) => copy.retry(host.now(), &error.into()),
                 _ if !is_same => copy.retry(host.now(), &SourceError::OffsetOutOfRange.into()),
-                (Ok(start), Ok(end)) => {
-                    if let Some(fillers) = copy.on_out_of_range(host.now(), start..end) {
-                        copy.append(host, fillers, memory);
-                    }
-                }
+                (Ok(start), Ok(end)) => resolved.push((copy, start..end)),
+            }
+        }
+        // Once fillers cover the missed offsets, nothing shows that they had records. So store the
+        // event first.
+        let is_stored = recorded::is_supported(&host.image());
+        if is_stored {
+            let missed = resolved.iter().filter_map(|(copy, it)| copy.missed(it));
+            let missed = Vec::from_iter(missed);
+            recorded::store_missed(host, mirror, &missed).await?;
+        }
+        for (copy, offsets) in resolved {
+            let now = host.now();
+            if let Some(event) = copy.missed(&offsets).filter(|_| !is_stored) {
+                let noticed_ms = now.monotonic_ms;
+                copy.state.missed = Some(MissedRecords { event, noticed_ms });
+            }
+            if let Some(fillers) = copy.on_out_of_range(now, offsets) {
+                copy.append(host, fillers, memory);
             }
         }
         Ok(())

@@ -7,6 +7,7 @@ use headwater_record::Offset;
 use crate::controller::{Context, topics};
 use crate::ends::{Leaders, Offsets, of_topic, source_offsets};
 use crate::error::MirrorError;
+use crate::inventory::describe_difference;
 use crate::limits::NAMES_PER_REQUEST_MAX;
 use crate::links::{self, Linked};
 use crate::offsets::{GroupOffsets, selected_groups};
@@ -74,15 +75,31 @@ impl<'a> Checks<'a> {
     pub(super) fn check_ends(&mut self, earlier: Option<&Checks<'_>>, leaders: &Leaders) {
         for (topic, link) in self.topics {
             let blocker = of_topic(&self.ends, topic.id).find_map(|(key, end)| {
-                let problem = match leaders.get(key).map(|it| it.leader.last_stable_offset) {
-                    _ if matches!(link.state, LinkState::Failed(_)) => "has failed meanwhile".to_owned(),
-                    _ if earlier.is_some_and(|it| it.ends.get(key) != Some(end)) => "is still written at the source; stop its producers".to_owned(),
-                    _ if self.last_stable_offsets.get(key) != Some(end) => "has an open transaction at the source; wait for its end".to_owned(),
+                let stable = self.last_stable_offsets.get(key);
+                let problem = match leaders.get(key) {
+                    _ if matches!(link.state, LinkState::Failed(_)) => {
+                        "has failed meanwhile; delete its topic, or promote it with --accept-loss"
+                            .to_owned()
+                    }
+                    _ if earlier.is_some_and(|it| it.ends.get(key) != Some(end)) => {
+                        "is still written at the source; stop its producers".to_owned()
+                    }
+                    _ if stable != Some(end) => {
+                        "has an open transaction at the source; wait for its end".to_owned()
+                    }
                     None => "has no leader in this cluster; wait for one".to_owned(),
-                    Some(copied) if copied != *end => format!("is copied up to offset {copied}, and ends at {end} at the source; wait for lag 0, and resume it if it is paused"),
+                    Some(report) if report.leader.last_stable_offset != *end => {
+                        // In the last check, the promotion itself has paused the topic.
+                        let is_paused =
+                            earlier.is_some() && links::is_paused(self.context.mirror, link);
+                        describe_difference(report, *end, *end, is_paused)
+                    }
                     Some(_) => return None,
                 };
-                Some(format!("partition {}/{} {problem}", link.source_name, key.index))
+                Some(format!(
+                    "partition {}/{} {problem}",
+                    link.source_name, key.index
+                ))
             });
             self.blockers.extend(blocker);
         }
@@ -94,6 +111,7 @@ impl<'a> Checks<'a> {
         let Context { source, mirror, .. } = self.context;
         for groups in selected_groups(source, mirror)
             .await?
+            .ids
             .chunks(NAMES_PER_REQUEST_MAX)
         {
             for (group, used) in groups.iter().zip(source.group_topics(groups).await?) {

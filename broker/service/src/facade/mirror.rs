@@ -2,6 +2,7 @@
 
 mod host;
 mod responses;
+mod reverse;
 mod unconfigured;
 
 use futures::future::{BoxFuture, join_all};
@@ -9,6 +10,7 @@ use headwater_boxed::boxed;
 use headwater_core::limits::{MIRROR_PATTERNS_MAX, MIRROR_TEXT_BYTES_MAX};
 use headwater_core::metadata::{Applied, Command, MirrorChange, MirrorConfig, Rejected};
 use headwater_core::security::Owner;
+use headwater_mirror::PartitionName as MirrorPartitionName;
 use headwater_mirror::{MirrorError, PromoteRequest};
 use headwater_proto::v1;
 use tokio::sync::Semaphore;
@@ -25,6 +27,7 @@ use crate::runtime::limits::{MIRROR_PROMOTIONS_MAX, MIRROR_VERIFICATIONS_MAX};
 pub(super) struct MirrorPermits {
     verifications: Semaphore,
     promotions: Semaphore,
+    inventories: Semaphore,
 }
 
 impl Default for MirrorPermits {
@@ -32,6 +35,7 @@ impl Default for MirrorPermits {
         MirrorPermits {
             verifications: Semaphore::new(MIRROR_VERIFICATIONS_MAX),
             promotions: Semaphore::new(MIRROR_PROMOTIONS_MAX),
+            inventories: Semaphore::new(headwater_mirror::limits::CONCURRENT_INVENTORIES_MAX),
         }
     }
 }
@@ -106,6 +110,24 @@ impl Broker {
         ))
     }
 
+    /// Returns a mirror with an inventory, for which it reads the source.
+    #[boxed]
+    pub async fn take_mirror_inventory(
+        &self,
+        principal: &Principal,
+        name: &str,
+    ) -> Result<v1::Mirror, BrokerError> {
+        self.authorize(principal, Action::Describe, Resource::Cluster)?;
+        if self.image().mirror(name).is_err() {
+            self.metadata.confirm_image_shared().await;
+        }
+        let status = self.until_draining(Box::pin(async {
+            let _permit = self.shared.mirror_permits.inventories.acquire().await;
+            headwater_mirror::describe_with_inventory(&MirrorHost(self), name).await
+        }));
+        Ok(responses::mirror(status.await?))
+    }
+
     /// Returns all mirrors in name order.
     #[boxed]
     pub async fn list_mirrors(
@@ -162,23 +184,53 @@ impl Broker {
         partition: u32,
     ) -> Result<v1::VerifyMirrorResponse, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // Write the audit entry before the verification, because the call reads records even if it
-        // is cancelled later. Only the names of existing mirrors and topics are logged.
-        if self
-            .image()
-            .linked_topics(name)
-            .any(|(_, link)| link.source_name == topic)
-        {
-            self.audit_change(
-                principal,
-                &format!("VerifyMirror {name} topic={topic} partition={partition}"),
-            );
-        }
+        let audited = MirrorPartitionName {
+            topic: topic.to_owned(),
+            index: partition,
+        };
+        self.audit_verification(principal, name, &[audited]);
         let verification = self.until_draining(Box::pin(async {
             let _permit = self.shared.mirror_permits.verifications.acquire().await;
             headwater_mirror::verify(&MirrorHost(self), name, topic, partition).await
         }));
         Ok(responses::verification(verification.await?))
+    }
+
+    /// Compares partitions with their source, however long that takes.
+    #[boxed]
+    pub async fn verify_mirror_partitions(
+        &self,
+        principal: &Principal,
+        name: &str,
+        partitions: &[MirrorPartitionName],
+    ) -> Result<v1::VerifyMirrorResponse, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        self.audit_verification(principal, name, partitions);
+        let results = self.until_draining(Box::pin(async {
+            let _permit = self.shared.mirror_permits.verifications.acquire().await;
+            headwater_mirror::verify_partitions(&MirrorHost(self), name, partitions).await
+        }));
+        Ok(responses::verified_partitions(results.await?))
+    }
+
+    /// Call it before the verification, which reads records even if it is cancelled later. Only the
+    /// names of existing mirrors and topics are logged.
+    fn audit_verification(
+        &self,
+        principal: &Principal,
+        name: &str,
+        partitions: &[MirrorPartitionName],
+    ) {
+        let image = self.image();
+        let topics = image.linked_topics(name).map(|(_, it)| &it.source_name);
+        let topics = std::collections::BTreeSet::from_iter(topics);
+        let limit = headwater_mirror::limits::VERIFIED_PARTITIONS_MAX;
+        for MirrorPartitionName { topic, index } in partitions.iter().take(limit) {
+            if topics.contains(topic) {
+                let entry = format!("VerifyMirror {name} topic={topic} partition={index}");
+                self.audit_change(principal, &entry);
+            }
+        }
     }
 
     #[boxed]

@@ -157,6 +157,81 @@ spec:
                     maxItems: 32
                     minItems: 1
                     type: array
+                  mskIam:
+                    description: A login to Amazon MSK with IAM. It needs `tls`.
+                    nullable: true
+                    properties:
+                      credentialsSecret:
+                        description: Secret with `access_key_id`, `secret_access_key` and optionally `session_token`.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      region:
+                        description: The cluster's region. Defaults to the one in its host names.
+                        maxLength: 63
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      useBrokerIdentity:
+                        default: false
+                        description: Signs with the AWS role of the brokers' pods. Brokers do that only for hosts in MSK's domains.
+                        type: boolean
+                    type: object
+                  oauth:
+                    description: A login with an OAuth token, which the brokers obtain for client credentials.
+                    nullable: true
+                    properties:
+                      caSecret:
+                        description: Secret whose `ca.crt` holds the token endpoint's CAs. Defaults to the public CAs.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      clientId:
+                        description: The client's id at the issuer.
+                        maxLength: 512
+                        minLength: 1
+                        type: string
+                      clientSecret:
+                        description: The Secret with the client's secret.
+                        properties:
+                          key:
+                            description: The key. Defaults to `password`.
+                            maxLength: 253
+                            minLength: 1
+                            nullable: true
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      extensions:
+                        additionalProperties:
+                          type: string
+                        description: SASL extensions, such as `logicalCluster` and `identityPoolId` for Confluent Cloud.
+                        maxProperties: 16
+                        type: object
+                      scope:
+                        description: The scopes to request, separated by spaces.
+                        maxLength: 2048
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      tokenUrl:
+                        description: The issuer's token endpoint, which must use HTTPS.
+                        maxLength: 2048
+                        pattern: ^https://
+                        type: string
+                    required:
+                    - clientId
+                    - clientSecret
+                    - tokenUrl
+                    type: object
                   sasl:
                     description: A login with a password.
                     nullable: true
@@ -245,6 +320,12 @@ spec:
             - source
             type: object
             x-kubernetes-validations:
+            - message: 'spec.source: set only one of sasl, oauth and mskIam'
+              rule: '[has(self.source.sasl), has(self.source.oauth), has(self.source.mskIam)].filter(it, it).size() <= 1'
+            - message: 'spec.source.mskIam needs TLS: add tls: {}'
+              rule: '!has(self.source.mskIam) || has(self.source.tls)'
+            - message: 'spec.source.mskIam: set either credentialsSecret or useBrokerIdentity'
+              rule: '!has(self.source.mskIam) || has(self.source.mskIam.credentialsSecret) != self.source.mskIam.useBrokerIdentity'
             - message: 'spec.promote.topics is empty: name the topics, or * for all'
               rule: '!has(self.promote) || size(self.promote.topics) > 0'
             - message: 'spec.topics.include is empty: name the topics, or * for all'
@@ -299,6 +380,96 @@ spec:
                 items:
                   type: string
                 type: array
+              inventory:
+                description: The selected topics, partitions, groups and queues, compared with the source.
+                nullable: true
+                properties:
+                  groups:
+                    description: The selected groups.
+                    properties:
+                      copied:
+                        description: Items that agree with the source.
+                        format: int64
+                        type: integer
+                      different:
+                        description: Items that lag or differ.
+                        format: int64
+                        type: integer
+                      unknown:
+                        description: Items that could not be compared. A list that may be incomplete counts as one.
+                        format: int64
+                        type: integer
+                    required:
+                    - copied
+                    - different
+                    - unknown
+                    type: object
+                  partitions:
+                    description: The partitions of those topics.
+                    properties:
+                      copied:
+                        description: Items that agree with the source.
+                        format: int64
+                        type: integer
+                      different:
+                        description: Items that lag or differ.
+                        format: int64
+                        type: integer
+                      unknown:
+                        description: Items that could not be compared. A list that may be incomplete counts as one.
+                        format: int64
+                        type: integer
+                    required:
+                    - copied
+                    - different
+                    - unknown
+                    type: object
+                  queues:
+                    description: The selected queues.
+                    properties:
+                      copied:
+                        description: Items that agree with the source.
+                        format: int64
+                        type: integer
+                      different:
+                        description: Items that lag or differ.
+                        format: int64
+                        type: integer
+                      unknown:
+                        description: Items that could not be compared. A list that may be incomplete counts as one.
+                        format: int64
+                        type: integer
+                    required:
+                    - copied
+                    - different
+                    - unknown
+                    type: object
+                  topics:
+                    description: The selected topics.
+                    properties:
+                      copied:
+                        description: Items that agree with the source.
+                        format: int64
+                        type: integer
+                      different:
+                        description: Items that lag or differ.
+                        format: int64
+                        type: integer
+                      unknown:
+                        description: Items that could not be compared. A list that may be incomplete counts as one.
+                        format: int64
+                        type: integer
+                    required:
+                    - copied
+                    - different
+                    - unknown
+                    type: object
+                required:
+                - groups
+                - partitions
+                - queues
+                - topics
+                type: object
               lag:
                 description: The number of offsets that remain to be copied. Unset if it is unknown for any partition.
                 format: int64

@@ -1,6 +1,7 @@
 //! `headwater mirror`.
 
 mod config;
+mod inventory;
 pub(super) mod progress;
 mod promote;
 mod selection;
@@ -62,7 +63,7 @@ pub(crate) enum Command {
     Pause(Selection),
     /// Resume copying
     Resume(Selection),
-    /// Compare all records with the source's; exit code 1 if a partition differs or is unchecked
+    /// Compare records, groups and queues with the source's; exit code 1 unless all are copied
     Verify(verify::Args),
     /// Stop mirroring permanently and make the topics writable; exit code 1 if a check fails
     Promote(promote::Args),
@@ -102,7 +103,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let mirror = if wait {
                 progress::wait_until_caught_up(&admin, &name, session).await?
             } else {
-                get(&admin, &name).await?
+                let mirror = admin.get_mirror_with_inventory(&name).await;
+                mirror.map_err(failed("find", &name))?
             };
             print(output.output, &MirrorView::from(mirror))
         }

@@ -1,11 +1,14 @@
 //! Waits until a mirror has reached its source, or has caught up with it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use headwater_client::{Admin, Error, Mirror, MirrorState, MirroredTopic};
+use headwater_client::{
+    Admin, Error, Mirror, MirrorCoverage, MirrorItem, MirrorState, MirrorSubject, MirroredTopic,
+};
 use tokio::time::sleep;
 
-use super::views::{count_or_unknown, total_lag};
+use super::views::{count_or_unknown, shortened, total_lag};
 use super::{failed, get};
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
@@ -58,35 +61,106 @@ pub(crate) fn contact_error(mirror: &Mirror) -> Option<String> {
 }
 
 /// Waits until all topics have caught up. There is no timeout, because a first copy can take days.
+/// But it fails if the source responds, and an [obstacle](obstacles) lasts for the session's timeout.
+///
+/// The brokers' own view of the source may be outdated, so only an inventory ends the wait. One is
+/// taken when the copy seems to be complete, and with each line of progress.
 pub(crate) async fn wait_until_caught_up(
     admin: &Admin,
     name: &str,
     session: &Session,
 ) -> Outcome<Mirror> {
     let mut mirror = get(admin, name).await?;
+    let mut has_read_source = false;
     let mut previous = Vec::new();
+    let mut previous_read = Vec::new();
+    let mut obstructed_since = None;
     let mut reported = Vec::new();
     let mut next_report = Instant::now();
     loop {
         check_is_copying(&mirror, session)?;
-        let topics = mirror.topics.iter().enumerate();
-        let ready = topics
-            .filter(|(index, it)| is_caught_up(it, previous.get(*index)))
-            .count();
-        if ready > 0 && ready == mirror.topics.len() && adoptions(&mirror).next().is_none() {
-            return Ok(mirror);
+        let ready = count_caught_up(&mirror, &previous);
+        let obstacles = obstacles(&mirror);
+        if has_read_source {
+            if obstacles.is_empty() && is_complete(&mirror, &previous_read) {
+                return Ok(mirror);
+            }
+            let since = obstructed_since.unwrap_or_else(Instant::now);
+            obstructed_since = (!obstacles.is_empty()).then_some(since);
+            if !obstacles.is_empty() && since.elapsed() >= session.timeout {
+                return Err(Failure::new(format!("mirror {name} cannot catch up"))
+                    .why(shortened(&obstacles).join("\n"))
+                    .fix("remove each cause, or exclude the item with `headwater mirror edit`"));
+            }
+            previous_read.clone_from(&mirror.topics);
         }
-        if Instant::now() >= next_report {
+        let is_report_due = Instant::now() >= next_report;
+        if is_report_due {
             let lines = report(&mirror, ready);
             for line in lines.iter().filter(|it| !reported.contains(*it)) {
-                session.ui.note(inline(line));
+                session.ui.note(line);
             }
             reported = lines;
             next_report = Instant::now() + REPORT_INTERVAL;
         }
+        has_read_source = is_report_due || (ready > 0 && ready == mirror.topics.len());
         previous = mirror.topics;
-        mirror = poll(admin, name, session.timeout).await?;
+        mirror = poll(admin, name, has_read_source, session.timeout).await?;
     }
+}
+
+fn count_caught_up(mirror: &Mirror, previous: &[MirroredTopic]) -> usize {
+    let topics = mirror.topics.iter().enumerate();
+    topics
+        .filter(|(index, it)| is_caught_up(it, previous.get(*index)))
+        .count()
+}
+
+/// Whether every selected topic has a copy that has caught up.
+fn is_complete(mirror: &Mirror, previous: &[MirroredTopic]) -> bool {
+    let linked = BTreeSet::from_iter(mirror.topics.iter().map(|it| &it.source_topic));
+    let mut items = mirror.inventory.iter().flat_map(|it| &it.items);
+    !mirror.topics.is_empty()
+        && count_caught_up(mirror, previous) == mirror.topics.len()
+        && adoptions(mirror).next().is_none()
+        && items.all(|it| it.subject != MirrorSubject::Topic || linked.contains(&it.name))
+}
+
+/// Describes the items that waiting will not copy: topics with an error, and everything that the
+/// source does not show. While the source is unreachable, nothing is known to be such an item.
+fn obstacles(mirror: &Mirror) -> Vec<String> {
+    let items = mirror.inventory.as_ref().map_or(&[][..], |it| &it.items);
+    let is_listed = |it: &MirrorItem| {
+        it.subject == MirrorSubject::AllTopics && it.coverage == MirrorCoverage::Copied
+    };
+    if !items.iter().any(is_listed) {
+        return Vec::new();
+    }
+    let linked = BTreeMap::from_iter(mirror.topics.iter().map(|it| (&it.source_topic, it)));
+    let problems = mirror.problems.iter();
+    let problems = BTreeMap::from_iter(problems.filter_map(|problem| {
+        let (name, _) = problem.strip_prefix("topic ")?.split_once(": ")?;
+        Some((name, problem))
+    }));
+    let describe = |item: &MirrorItem| {
+        let if_unknown = (item.coverage == MirrorCoverage::Unknown).then(|| item.to_string());
+        match (item.subject, linked.get(&item.name)) {
+            (MirrorSubject::Partition, _) => None,
+            (MirrorSubject::Topic, Some(topic)) => {
+                let error = topic.error.as_ref().filter(|_| topic.lag.is_none())?;
+                Some(format!("{item} ({error})"))
+            }
+            (MirrorSubject::Topic, None) => {
+                let problem = problems.get(item.name.as_str());
+                problem.map(|it| (*it).clone()).or(if_unknown)
+            }
+            _ => if_unknown,
+        }
+    };
+    let uncopied = items
+        .iter()
+        .filter(|it| it.coverage != MirrorCoverage::Copied);
+    uncopied.filter_map(describe).collect()
 }
 
 fn adoptions(mirror: &Mirror) -> impl Iterator<Item = &String> {
@@ -98,12 +172,22 @@ fn adoptions(mirror: &Mirror) -> impl Iterator<Item = &String> {
 
 /// Fetches the mirror's status after a pause. It retries transient errors for up to `timeout`, so
 /// that a broker's restart does not end the wait.
-async fn poll(admin: &Admin, name: &str, timeout: Duration) -> Outcome<Mirror> {
+async fn poll(
+    admin: &Admin,
+    name: &str,
+    takes_inventory: bool,
+    timeout: Duration,
+) -> Outcome<Mirror> {
     let started = Instant::now();
     let is_transient = |it: &Error| it.retriable() || matches!(it, Error::Connection { .. });
     loop {
         sleep(POLL_INTERVAL).await;
-        match admin.get_mirror(name).await {
+        let response = if takes_inventory {
+            admin.get_mirror_with_inventory(name).await
+        } else {
+            admin.get_mirror(name).await
+        };
+        match response {
             Err(error) if is_transient(&error) && started.elapsed() < timeout => {}
             response => return response.map_err(failed("describe", name)),
         }
@@ -164,5 +248,7 @@ fn report(mirror: &Mirror, ready: usize) -> Vec<String> {
         ),
     };
     let problems = mirror.problems.iter().map(|it| format!("problem: {it}"));
-    problems.chain([progress]).collect()
+    let mut lines = shortened(&Vec::from_iter(problems));
+    lines.push(inline(&progress));
+    lines
 }

@@ -4,14 +4,14 @@ use headwater_client::{Mirror, MirrorState, MirroredTopic, PromoteOptions};
 use headwater_settings::shell_word;
 use serde::Serialize;
 
+use super::inventory::InventoryView;
 use super::selection::Selection;
-use super::views::{TopicView, ago, count_or_unknown, last_known_lag, section, sum};
+use super::views::{TopicView, ago, count_or_unknown, last_known_lag, section, shortened, sum};
 use super::{failed, get};
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
-use crate::terminal::inline;
 use crate::units::pluralize;
 
 #[derive(Debug, clap::Args)]
@@ -36,6 +36,8 @@ struct PromotionView {
     warnings: Vec<String>,
     topics: Vec<TopicView>,
     checkpoint_time_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    inventory: Option<InventoryView>,
 }
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
@@ -70,10 +72,11 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         warnings: promotion.warnings,
         topics: promotion.topics.into_iter().map(TopicView::from).collect(),
         checkpoint_time_ms: promotion.checkpoint_time_ms,
+        inventory: promotion.inventory.map(InventoryView::from),
     };
     print(args.output.output, &view)?;
     if !view.blockers.is_empty() {
-        let blockers = Vec::from_iter(view.blockers.iter().map(|it| inline(it)));
+        let blockers = shortened(&view.blockers);
         return Err(Failure::new(format!("cannot promote {}", args.selection))
             .why(blockers.join("\n"))
             .fix("remove each cause, and run the same command again"));
@@ -117,6 +120,17 @@ fn deny_instructions(mirror: &Mirror, topics: &[&MirroredTopic], session: &Sessi
         .map(|it| format!("--topic={}", shell_word(&it.source_topic)));
     let flags = Vec::from_iter(flags).join(" ");
     let names = Vec::from_iter(topics.iter().map(|it| shell_word(&it.topic))).join(" ");
+    let resources = topics.iter().map(|it| {
+        format!(
+            "arn:aws:kafka:REGION:ACCOUNT:topic/CLUSTER/*/{}",
+            it.source_topic
+        )
+    });
+    let statement = serde_json::json!({
+        "Effect": "Deny",
+        "Action": "kafka-cluster:WriteData",
+        "Resource": Vec::from_iter(resources),
+    });
     let mut lines = vec!["Stop the clients first, and deny writes at the source.".to_owned()];
     if mirror.config.copy_acls {
         let command = format!("headwater mirror edit {} --copy-acls=false", mirror.name);
@@ -128,6 +142,8 @@ fn deny_instructions(mirror: &Mirror, topics: &[&MirroredTopic], session: &Sessi
     lines.push(format!(
         "On Kafka, if ACLs allow the mirror to read:\n  \
          kafka-acls.sh --bootstrap-server SOURCE:9092 --add --deny-principal 'User:*' --operation Write {flags}\n\
+         On Amazon MSK with IAM, which ignores ACLs, add this to the producers' policies:\n  \
+         {statement}\n\
          On Headwater:\n  \
          for topic in {names}; do headwater topic edit \"$topic\" --read-only --endpoint SOURCE:7650; done\n"
     ));
@@ -145,11 +161,14 @@ impl Printable for PromotionView {
             ]
         };
         let header = ["topic", "state", "last known lag", "caught up"];
+        let inventory = self.inventory.as_ref();
+        let warnings = inventory.map(|it| it.without_repeats(&self.warnings));
         format!(
-            "{}\n\n{}{}",
+            "{}\n\n{}{}{}",
             columns(&header, &[2], self.topics.iter().map(row)),
             key_values(&[("checkpoint", ago(self.checkpoint_time_ms, "none"))]),
-            section("WARNINGS", &self.warnings),
+            inventory.map(InventoryView::text).unwrap_or_default(),
+            section("WARNINGS", warnings.as_ref().unwrap_or(&self.warnings)),
         )
     }
 

@@ -7,6 +7,7 @@ use headwater_client::{Mirror, MirrorState, MirroredTopic};
 use jiff::Timestamp;
 use serde::Serialize;
 
+use super::inventory::InventoryView;
 use crate::output::{Printable, columns, key_values};
 use crate::terminal::inline;
 use crate::units::{format_age, format_count, format_exact_bytes};
@@ -28,6 +29,8 @@ pub(super) struct MirrorView {
     topics: Vec<TopicView>,
     problems: Vec<String>,
     ignored: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    inventory: Option<InventoryView>,
 }
 
 #[derive(Serialize)]
@@ -64,6 +67,8 @@ struct PartitionView {
 }
 
 const PROMOTED: &str = "promoted";
+/// Maximum number of entries in a list of the text output.
+const LINES_MAX: usize = 100;
 
 impl From<Vec<Mirror>> for MirrorList {
     fn from(mirrors: Vec<Mirror>) -> MirrorList {
@@ -96,6 +101,7 @@ impl From<Mirror> for MirrorView {
             topics: mirror.topics.into_iter().map(TopicView::from).collect(),
             problems: mirror.problems,
             ignored: mirror.ignored,
+            inventory: mirror.inventory.map(InventoryView::from),
         }
     }
 }
@@ -232,6 +238,7 @@ impl Printable for MirrorView {
             text += "\n\n";
             text += &columns(&header, &[3, 4], self.topics.iter().map(TopicView::row));
         }
+        text.extend(self.inventory.as_ref().map(InventoryView::text));
         let mut problems = self.problems.clone();
         problems.extend(self.topics.iter().flat_map(TopicView::notes));
         text + &section("PROBLEMS", &problems) + &section("NOT COPIED", &self.ignored)
@@ -303,8 +310,17 @@ pub(super) fn section(heading: &str, lines: &[String]) -> String {
     if lines.is_empty() {
         return String::new();
     }
-    let lines = Vec::from_iter(lines.iter().map(|it| inline(it)));
-    format!("\n\n{heading}\n- {}", lines.join("\n- "))
+    format!("\n\n{heading}\n- {}", shortened(lines).join("\n- "))
+}
+
+/// Returns the first lines of a list, and a last one that says how many are omitted.
+pub(super) fn shortened(lines: &[String]) -> Vec<String> {
+    let mut shown = Vec::from_iter(lines.iter().take(LINES_MAX).map(|it| inline(it)));
+    if lines.len() > LINES_MAX {
+        let omitted = lines.len() - LINES_MAX;
+        shown.push(format!("and {omitted} more; `-o json` lists all"));
+    }
+    shown
 }
 
 fn filter(include: &[String], exclude: &[String]) -> String {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_proto::v1;
 
+use super::MirrorInventory;
 use crate::wire::{non_empty, unsigned};
 
 /// The configuration of a mirror. In a pattern, `*` matches any text.
@@ -52,6 +53,9 @@ pub struct Mirror {
     pub problems: Vec<String>,
     /// Settings, ACLs and group offsets of the source that are not copied, each with the reason.
     pub ignored: Vec<String>,
+    /// Set only by [`Admin::get_mirror_with_inventory`](crate::Admin::get_mirror_with_inventory),
+    /// and only if the broker is recent enough.
+    pub inventory: Option<MirrorInventory>,
 }
 
 /// The state of a mirrored topic.
@@ -81,6 +85,9 @@ pub struct MirroredTopic {
     pub topic: String,
     /// The topic's name at the source.
     pub source_topic: String,
+    /// The topic's UUID at the source. `None` if the source has no topic ids, or if the broker is
+    /// too old to report it.
+    pub source_topic_id: Option<String>,
     /// The state.
     pub state: MirrorState,
     /// The cause of [`MirrorState::Failed`], or the error of a partition that is being retried.
@@ -164,6 +171,7 @@ impl Mirror {
             topics: topics.map(MirroredTopic::from_wire).collect(),
             problems: mirror.problems,
             ignored: mirror.ignored,
+            inventory: mirror.inventory.map(MirrorInventory::from_wire),
         }
     }
 }
@@ -187,6 +195,7 @@ impl MirroredTopic {
             partitions: partitions.collect(),
             topic: topic.topic,
             source_topic: topic.source_topic,
+            source_topic_id: non_empty(topic.source_topic_id),
             error: non_empty(topic.error),
             lag: topic.lag.map(unsigned),
             caught_up_time_ms: topic.caught_up_time_ms,

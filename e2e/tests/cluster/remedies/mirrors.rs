@@ -6,7 +6,7 @@ use headwater_wait::observe;
 use tempfile::TempDir;
 
 use super::start_single;
-use crate::fixture::{WAIT, json, remedies};
+use crate::fixture::{WAIT, health, json, remedies};
 
 /// Starts a source with the topic `t`, and a second broker on which that source is configured under
 /// the name `old`.
@@ -61,7 +61,7 @@ fn the_cause_of_a_stalled_mirror_is_shown() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_check_of_a_written_source_ends_with_its_mirror() {
+async fn a_written_source_is_reported_until_the_finding_is_cleared() {
     let (source, copy, _sources) = start_pair();
     start_mirror(&copy);
     copy.run("mirror promote old --accept-loss --yes");
@@ -76,5 +76,9 @@ async fn the_check_of_a_written_source_ends_with_its_mirror() {
         .unwrap()
         .await
         .unwrap();
-    remedies(&copy).apply("MIRROR_SOURCE_WRITTEN", "mirror delete");
+    let remedies = remedies(&copy);
+    let printed = remedies.printed("MIRROR_SOURCE_WRITTEN", "cluster clear-findings");
+    copy.run("mirror delete old --yes");
+    assert!(health(&copy).contains("MIRROR_SOURCE_WRITTEN"));
+    printed.apply();
 }

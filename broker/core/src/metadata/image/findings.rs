@@ -8,6 +8,7 @@ use super::Image;
 use crate::ids::{PartitionIdx, TopicId};
 use crate::metadata::applied::Applied;
 use crate::metadata::findings::{ClearFindings, EventKind, FindingKey, RecordedFinding};
+use crate::metadata::mirror::MirrorEvent;
 
 impl Image {
     /// Returns the findings of `topic`, or of all topics if it is `None`, newest first. A finding
@@ -51,6 +52,34 @@ impl Image {
         let earlier = self.findings.get(&key);
         let finding = earlier.map_or(event, |earlier| earlier.merge(event));
         self.findings.insert(key, finding);
+    }
+
+    pub fn recorded_finding(&self, key: FindingKey) -> Option<&RecordedFinding> {
+        self.findings.get(&key)
+    }
+
+    /// Skips the events of deleted topics, and those that a finding already covers.
+    pub(super) fn record_mirror_events(
+        &mut self,
+        missed: &[MirrorEvent],
+        written: &[MirrorEvent],
+        time_ms: i64,
+    ) -> Applied {
+        let missed = missed.iter().map(|it| (EventKind::RecordsMissed, it));
+        let written = written.iter().map(|it| (EventKind::SourceWritten, it));
+        let mut applied = Applied::NoChange;
+        for (kind, event) in missed.chain(written) {
+            let partition = event.partition;
+            let key = FindingKey { partition, kind };
+            let earlier = self.findings.get(&key);
+            let is_covered =
+                earlier.is_some_and(|it| it.start <= event.start && it.end >= Some(event.end));
+            if !is_covered && self.topic_by_id(TopicId(partition.topic)).is_some() {
+                self.record_event(key, event.start, Some(event.end), time_ms);
+                applied = Applied::MirrorChanged;
+            }
+        }
+        applied
     }
 
     pub(super) fn clear_findings(&mut self, command: ClearFindings) -> Applied {

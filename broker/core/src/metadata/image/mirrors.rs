@@ -65,6 +65,7 @@ impl Image {
             source_cluster: None,
             is_paused: false,
             checkpoint_time_ms: None,
+            uncopied_topics: Vec::new(),
         };
         self.mirrors.insert(name, Arc::new(mirror));
         Ok(Applied::MirrorChanged)
@@ -110,6 +111,17 @@ impl Image {
             }
             MirrorChange::UpdateTopic(update) => return self.update_topic(update),
             MirrorChange::SetLinks { updates } => return self.set_links(&mirror, updates),
+            MirrorChange::SetUncopiedTopics { names } => {
+                names.iter().try_for_each(|it| check_text("topic", it))?;
+                mirror.uncopied_topics.clone_from(names);
+            }
+            MirrorChange::RecordEvents {
+                missed,
+                written,
+                time_ms,
+            } => return Ok(self.record_mirror_events(missed, written, *time_ms)),
+            MirrorChange::ReplaceTopic(replace) => return self.replace_topic(replace),
+            MirrorChange::DeleteReplaced(delete) => return self.delete_replaced(delete),
             MirrorChange::Delete => {
                 self.release_rules(name)?;
                 self.unlink(name, |_| true);
@@ -143,6 +155,8 @@ impl Image {
         self.edit_topic(id, |topic| {
             topic.is_read_only = is_read_only;
             topic.link.take_if(|link| !link.is_promoted());
+            // Clients may write to the topic again, so no mirror may delete it.
+            topic.replacement = None;
         });
         Ok(Applied::MirrorChanged)
     }
@@ -206,7 +220,7 @@ impl Image {
         }
     }
 
-    fn user_topic(&self, id: TopicId) -> Result<&Topic, Rejected> {
+    pub(super) fn user_topic(&self, id: TopicId) -> Result<&Topic, Rejected> {
         let topic = self.topic_names.get(&id).and_then(|name| self.topic(name));
         topic.ok_or(Rejected::TopicNotFound { id })
     }

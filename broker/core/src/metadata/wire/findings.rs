@@ -18,6 +18,10 @@ message!(RecordedFinding => RecordedFinding {
 
 message!(FindingKey => FindingKey { partition => (topic, partition), kind => kind });
 
-enumeration!(EventKind => EventKind, "kind of event" { Loss => Loss }, invalid: Unspecified);
+enumeration!(EventKind => EventKind, "kind of event" {
+    Loss => Loss,
+    RecordsMissed => RecordsMissed,
+    SourceWritten => SourceWritten,
+}, invalid: Unspecified);
 
 message!(ClearFindings => ClearFindings { revision => revision, topic => topic });

@@ -7,7 +7,7 @@ use headwater_conversions::{enumeration, message, oneof, values};
 use super::{Proto, WireError, malformed};
 use crate::metadata::{
     ChangeMirror, CopyPhase, LinkState, LinkUpdate, Mirror, MirrorChange, MirrorConfig, MirrorLink,
-    NameFilter,
+    MirrorEvent, NameFilter, ReplaceTopic, Replacement,
 };
 use crate::pb::metadata as pb;
 use crate::pb::metadata::change_mirror::Change;
@@ -20,6 +20,7 @@ message!(Mirror => Mirror {
     source_cluster => source_cluster,
     is_paused => paused,
     checkpoint_time_ms => checkpoint_time_ms,
+    uncopied_topics => uncopied_topics,
 });
 
 message!(MirrorConfig => MirrorConfig {
@@ -67,11 +68,32 @@ oneof!(MirrorChange => Change {
     UpdateTopic(update) => UpdateTopic(update),
     SetLinks { updates } => SetLinks(pb::SetLinks { updates }),
     Delete => Delete(pb::DeleteMirror {}),
+    ReplaceTopic(replace) => ReplaceTopic(replace),
+    DeleteReplaced(delete) => DeleteReplaced(delete),
+    SetUncopiedTopics { names } => SetUncopiedTopics(pb::SetUncopiedTopics { names }),
+    RecordEvents { missed, written, time_ms } => RecordEvents(pb::RecordMirrorEvents { missed, written, time_ms }),
 });
+
+message!(MirrorEvent => MirrorEvent { partition => (topic, partition), start => start, end => end });
+
+message!(ReplaceTopic => ReplaceTopic {
+    id => id,
+    expected_revision => expected_revision,
+    replacement => replacement,
+    default_namespace => default_namespace,
+    create_time_ms => create_time_ms,
+});
+
+message!(Replacement => Replacement {
+    successor => successor,
+    shared_ends => shared_ends,
+}, absent: Err(malformed("replacement", "absent")));
 
 message!(LinkUpdate => LinkUpdate { topic => topic, expected_revision => expected_revision, link => link });
 
 values! {
+    Arc<Replacement> => pb::Replacement: |replacement| Replacement::to_proto(replacement),
+        |message| Replacement::from_proto(message).map(Arc::new);
     Arc<MirrorLink> => pb::MirrorLink: |link| MirrorLink::to_proto(link),
         |message| MirrorLink::from_proto(message).map(Arc::new);
     LinkState => Option<State>: |state| Some(state.to_proto()),

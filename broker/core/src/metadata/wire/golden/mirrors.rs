@@ -5,7 +5,7 @@ use crate::metadata::testing::{
     change_mirror, create, link, mirror_config, registration, set_link, update,
 };
 use crate::metadata::wire::Outcome;
-use crate::metadata::{LinkState, MirrorChange};
+use crate::metadata::{Applied, GAPS_LEVEL, LinkState, MirrorChange, MirrorEvent};
 
 #[test]
 fn mirrors_keep_their_bytes() {
@@ -88,6 +88,66 @@ fn mirrors_keep_their_bytes() {
     );
     check(
         "metadata.Outcome-mirrors",
+        &outcomes,
+        Vec::clone,
+        <[u8]>::to_vec,
+    );
+}
+
+#[test]
+fn a_mirrors_stored_facts_keep_their_bytes_and_need_level_14() {
+    let mut image = Image::empty_at(GAPS_LEVEL);
+    image.apply(&form_cluster()).unwrap();
+    let broker = RegisterBroker {
+        feature_level_max: GAPS_LEVEL,
+        ..registration(1, &[1])
+    };
+    image.apply(&broker.into()).unwrap();
+    let mirror = Command::CreateMirror {
+        name: "old".into(),
+        config: mirror_config(),
+    };
+    image.apply(&mirror).unwrap();
+    let topic = MirrorChange::CreateTopic {
+        topic: create("orders", 1, 1),
+        link: link(LinkState::Mirroring),
+    };
+    image.apply(&change_mirror(&image, topic)).unwrap();
+    let event = |topic| MirrorEvent {
+        partition: topic_id(topic).partition(crate::ids::PartitionIdx(0)),
+        start: Offset::new(10),
+        end: Offset::new(60),
+    };
+    let changes = [
+        MirrorChange::SetUncopiedTopics {
+            names: vec!["audit".into()],
+        },
+        MirrorChange::RecordEvents {
+            // The second topic does not exist.
+            missed: vec![event(1), event(2)],
+            written: vec![event(1)],
+            time_ms: TIME_MS,
+        },
+    ];
+    let commands = changes.map(|change| change_mirror(&image, change));
+    let mut outcomes = Vec::new();
+    for command in &commands {
+        assert_eq!(command.feature_level(), GAPS_LEVEL);
+        let before = image.clone();
+        let result = image.apply(command);
+        outcomes.push(Outcome::encode(&before, &image, &result));
+        assert_eq!(image.apply(command), Ok(Applied::NoChange));
+    }
+    assert_eq!(image.recorded_findings(None).len(), 2);
+    assert_eq!(Image::decode(&image.encode()).unwrap(), image);
+    check(
+        "metadata.Command-mirror-facts",
+        &commands,
+        encode_command,
+        |bytes| decode_command(bytes).unwrap(),
+    );
+    check(
+        "metadata.Outcome-mirror-facts",
         &outcomes,
         Vec::clone,
         <[u8]>::to_vec,

@@ -29,4 +29,5 @@ message!(Progress => MirrorProgress {
     source_end => source_end,
     caught_up_time_ms => caught_up_time_ms,
     error => error,
+    is_stale => is_stale,
 });
