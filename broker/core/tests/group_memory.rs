@@ -95,6 +95,7 @@ fn add_group(
         metadata: "".into(),
         sentinel: None,
         checkpoint: None,
+        baseline: None,
     };
     let offsets = assignment
         .partitions

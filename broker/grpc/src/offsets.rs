@@ -120,6 +120,7 @@ fn parse_offset(
         metadata: offset.metadata.as_str().into(),
         sentinel: None,
         checkpoint: None,
+        baseline: None,
     };
     Ok((key, committed))
 }

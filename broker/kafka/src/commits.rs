@@ -524,5 +524,6 @@ pub(super) fn committed_offset(
         metadata: metadata.unwrap_or_default().into(),
         sentinel: number.try_into().ok().filter(|_| offset.is_none()),
         checkpoint: None,
+        baseline: None,
     }
 }

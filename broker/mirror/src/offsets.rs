@@ -1,6 +1,8 @@
 //! Reads the offsets of the source's groups, and commits them locally.
 
-use std::collections::BTreeMap;
+pub(crate) mod local;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
 use headwater_core::ids::{PartitionIdx, Revision};
@@ -11,13 +13,15 @@ use crate::group_id;
 use crate::host::{Host, MirroredOffset};
 use crate::limits::{CHECKPOINT_BYTES_MAX, CONCURRENT_COMMITS_MAX, NAMES_PER_REQUEST_MAX};
 use crate::links::Linked;
-use crate::source::{Source, SourceOffset};
+use crate::source::{Source, SourceError, SourceOffset};
 
 #[derive(Default)]
 pub(crate) struct GroupOffsets {
     pub(crate) groups: BTreeMap<String, Vec<MirroredOffset>>,
-    /// Describes each group that could not be read or committed.
-    pub(crate) errors: Vec<String>,
+    /// The cause for each group that could not be read or committed.
+    pub(crate) errors: BTreeMap<String, String>,
+    /// See [`Selection::doubt`].
+    pub(crate) doubt: Option<String>,
 }
 
 impl GroupOffsets {
@@ -47,16 +51,14 @@ impl GroupOffsets {
                 replaces_own: link.phase.is_adopted(),
             })
         };
-        for groups in selected_groups(source, mirror)
-            .await?
-            .chunks(NAMES_PER_REQUEST_MAX)
-        {
+        let selection = selected_groups(source, mirror).await?;
+        result.doubt = selection.doubt;
+        for groups in selection.ids.chunks(NAMES_PER_REQUEST_MAX) {
             let responses = source.group_offsets(groups, requires_stable).await?;
             for (group, response) in groups.iter().zip(responses) {
                 let response = response.inspect_err(|error| {
-                    result
-                        .errors
-                        .push(format!("cannot read the offsets of group {group}: {error}"))
+                    let cause = format!("cannot be read at the source: {error}");
+                    result.errors.insert(group.clone(), cause);
                 });
                 let mut offsets: Vec<_> =
                     response.into_iter().flatten().filter_map(convert).collect();
@@ -79,15 +81,14 @@ impl GroupOffsets {
         Ok(result)
     }
 
-    /// Commits the offsets of each group for which `is_due` holds. A group that does not accept all
-    /// of its offsets is removed from `groups`. Returns a message for each group whose local
-    /// offsets stay different from the source's.
+    /// Commits the offsets of each group for which `is_due` holds. Returns the groups that have
+    /// refused an offset, and removes them from `groups`.
     pub(crate) async fn commit(
         &mut self,
         host: &dyn Host,
         serial: Revision,
         is_due: impl Fn(&str, &[MirroredOffset]) -> bool,
-    ) -> Vec<String> {
+    ) -> BTreeMap<String, Vec<MirroredOffset>> {
         let due: Vec<_> = self
             .groups
             .extract_if(.., |group, offsets| is_due(group, offsets))
@@ -99,28 +100,66 @@ impl GroupOffsets {
         let mut results = stream::iter(due)
             .map(commit)
             .buffered(CONCURRENT_COMMITS_MAX);
-        let mut differing = Vec::new();
+        let mut refused = BTreeMap::new();
         while let Some((group, offsets, result)) = results.next().await {
             match result {
-                Err(error) => self.errors.push(format!("cannot commit the offsets of group {group}: {error}")),
-                Ok(results) if results.contains(&false) => differing.push(format!(
-                    "group {group} keeps other offsets than the source's, because it has members or its own commits here, or its id or metadata is too long"
-                )),
+                Err(error) => {
+                    let cause = format!("cannot be committed here: {error}");
+                    self.errors.insert(group, cause);
+                }
+                Ok(results) if results.contains(&false) => drop(refused.insert(group, offsets)),
                 Ok(_) => drop(self.groups.insert(group, offsets)),
             }
         }
-        differing
+        refused
     }
+
+    pub(crate) fn error_messages(&self) -> Vec<String> {
+        let errors = self.errors.iter();
+        errors
+            .map(|(id, cause)| format!("group {} {cause}", group_id::display_name(id)))
+            .collect()
+    }
+}
+
+/// The source's groups that a mirror selects.
+#[derive(Default)]
+pub(crate) struct Selection {
+    pub(crate) ids: Vec<String>,
+    /// Set if the source may have more such groups. It holds the cause and the remedies.
+    pub(crate) doubt: Option<String>,
 }
 
 pub(crate) async fn selected_groups(
     source: &dyn Source,
     mirror: &Mirror,
-) -> Result<Vec<String>, MirrorError> {
-    if mirror.config.groups.include.is_empty() {
-        return Ok(Vec::new());
+) -> Result<Selection, MirrorError> {
+    let filter = &mirror.config.groups;
+    if filter.include.is_empty() {
+        return Ok(Selection::default());
     }
-    let mut groups = source.groups().await?;
-    groups.retain(|group| mirror.config.groups.matches(group_id::display_name(group)));
-    Ok(groups)
+    let mut ids = source.groups().await?;
+    ids.retain(|id| filter.matches(group_id::display_name(id)));
+    let cause = match source.check_group_visibility().await {
+        Ok(()) => return Ok(Selection { ids, doubt: None }),
+        Err(error @ SourceError::Unavailable(_)) => return Err(error.into()),
+        Err(error) => error,
+    };
+    // A request for a named group fails if the login may not see it, so a selection without
+    // patterns needs no listing. A name with a slash is ambiguous, unless the source lists it.
+    let listed: BTreeSet<_> = ids.iter().map(|id| group_id::display_name(id)).collect();
+    let (named, open): (BTreeSet<_>, BTreeSet<_>) = filter
+        .include
+        .iter()
+        .filter(|it| it.contains('*') || filter.matches(it) && !listed.contains(it.as_str()))
+        .cloned()
+        .partition(|it| !it.contains(['*', '/']));
+    ids.extend(named);
+    let name = &mirror.name;
+    let doubt = (!open.is_empty()).then(|| {
+        format!(
+            "may be incomplete: {cause}. Or name each group with `headwater mirror edit {name} --groups A,B`, or copy none with `--groups=`"
+        )
+    });
+    Ok(Selection { ids, doubt })
 }

@@ -1,6 +1,7 @@
 //! A mirror named `old` copies from Apache Kafka.
 
 mod cutover;
+mod hidden_groups;
 mod records;
 mod security;
 

@@ -115,6 +115,7 @@ impl GroupOffsets {
                 metadata: message.metadata.into(),
                 sentinel: None,
                 checkpoint: message.is_mirrored.then_some(LOWEST_SERIAL),
+                baseline: None,
             };
             Ok((partition, committed))
         };
@@ -154,6 +155,7 @@ mod tests {
             metadata: "as far as Tuesday".into(),
             sentinel: None,
             checkpoint: None,
+            baseline: None,
         };
         let groups = [GroupOffsets {
             key: GroupKey::new("shop", "billing/eu").unwrap(),

@@ -137,6 +137,7 @@ impl GroupCoordinator<'_> {
     pub(crate) fn resume(&mut self) {
         self.restore_classic();
         self.resume_queues();
+        self.drop_ended_baselines();
         self.schedule_all_timers();
     }
 

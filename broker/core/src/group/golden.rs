@@ -55,6 +55,7 @@ fn committed(sentinel: Option<i64>) -> CommittedOffset {
         metadata: "metadata".into(),
         sentinel: sentinel.and_then(NonZeroI64::new),
         checkpoint: None,
+        baseline: None,
     }
 }
 
@@ -385,6 +386,7 @@ fn queues_keep_their_bytes() {
         end_offset: 50,
         leader_epoch: Some(6),
         written_ms: 7,
+        copied: None,
         epochs: vec![EpochStart {
             epoch: 6,
             start_offset: 8,

@@ -17,6 +17,7 @@
 mod abandoned;
 mod assignor;
 mod backup;
+mod baseline;
 pub mod classic;
 pub mod consumer;
 mod coordinator;
@@ -53,6 +54,7 @@ mod topology;
 
 pub use assignor::Assignor;
 pub use backup::{Backup, GroupOffsets};
+pub use baseline::{Baseline, ChangedSide};
 pub(crate) use coordinator::{Admission, Config, GroupCoordinator, State};
 pub use description::{
     ClassicPayloads, ClassicProtocol, GroupDescription, GroupState, GroupSummary, MemberDescription,

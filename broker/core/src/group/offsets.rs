@@ -155,7 +155,11 @@ impl GroupCoordinator<'_> {
         offsets: impl IntoIterator<Item = (PartitionKey, CommittedOffset)>,
     ) {
         let mut topics: BTreeMap<TopicId, Vec<_>> = BTreeMap::new();
-        for (partition, offset) in offsets {
+        for (partition, mut offset) in offsets {
+            offset.baseline = match offset.checkpoint {
+                Some(_) => None,
+                None => self.next_baseline(key, partition),
+            };
             let offsets = topics.entry(TopicId(partition.topic)).or_default();
             offsets.push((PartitionIdx(partition.index), Some(offset)));
         }
@@ -180,7 +184,7 @@ impl GroupCoordinator<'_> {
 
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
-    fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
+    pub(super) fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
         // A queue applies its reset policy to the partitions that existed when it subscribed, and
         // reads newer partitions from the log start. A backup does not say which partitions are
         // newer. So a restore treats all of them as newer: otherwise the reset policy `latest`

@@ -10,6 +10,7 @@ use std::num::{NonZeroI64, NonZeroU64};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::assignor::Assignor;
+use super::baseline::Baseline;
 use super::classic::{generation_message, read_generation};
 use super::key::{GroupEpoch, InstanceId, MemberId};
 use super::queue::StoredPartition;
@@ -139,6 +140,10 @@ fn offset_message(
             .as_ref()
             .and_then(|it| it.checkpoint)
             .map_or(0, u64::from),
+        baseline: offset
+            .as_ref()
+            .and_then(|it| it.baseline)
+            .map(Baseline::to_i64),
     }
 }
 
@@ -258,6 +263,7 @@ fn read_offset(message: pb::PartitionOffset) -> (PartitionIdx, Option<CommittedO
         metadata: message.metadata.into(),
         sentinel: message.sentinel.and_then(NonZeroI64::new),
         checkpoint: NonZeroU64::new(message.checkpoint),
+        baseline: message.baseline.map(Baseline::from_i64),
     });
     (PartitionIdx(message.partition), committed)
 }

@@ -174,6 +174,7 @@ mod tests {
                 metadata: "".into(),
                 sentinel: None,
                 checkpoint: None,
+                baseline: None,
             };
             GroupOffsets {
                 key: GroupKey::new("shop", name).unwrap(),

@@ -9,6 +9,7 @@ use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::assignor::Assignor;
+use super::baseline::Baseline;
 use super::classic::Generation;
 use super::key::{GroupEpoch, InstanceId, MemberId};
 use super::limits::{CLIENT_BYTES_MAX, OFFSETS_PER_RECORD_MAX};
@@ -46,6 +47,8 @@ pub struct CommittedOffset {
     /// If a mirror copied this offset from its source, the metadata revision at which that round of
     /// copying (the checkpoint) started. `None` for a client's commit.
     pub checkpoint: Option<NonZeroU64>,
+    /// Set by the coordinator, for a client's commit in a mirrored topic.
+    pub baseline: Option<Baseline>,
 }
 
 impl CommittedOffset {
@@ -57,6 +60,7 @@ impl CommittedOffset {
             metadata: Box::default(),
             sentinel: None,
             checkpoint: None,
+            baseline: None,
         }
     }
 }

@@ -45,6 +45,7 @@ pub(crate) fn offset(offset: u64) -> CommittedOffset {
         metadata: "a note".into(),
         sentinel: None,
         checkpoint: None,
+        baseline: None,
     }
 }
 

@@ -4,7 +4,7 @@ use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 
 use crate::ids::{PartitionIdx, TopicId};
-use crate::metadata::{GAPS_LEVEL, GroupSettings, Image, RECOVERY_LEVEL};
+use crate::metadata::{GAPS_LEVEL, GroupSettings, Image, RECOVERY_LEVEL, Topic};
 use crate::names::{GroupKey, TopicName};
 use crate::shared_map::SharedMap;
 use crate::transaction::{LossEpochs, Participant};
@@ -16,11 +16,20 @@ pub struct TopicInfo {
     pub partition_count: u32,
 }
 
+/// The cause for which clients cannot write to a topic.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum ReadOnly {
+    Mirrored,
+    /// An operator has made it read-only, or has removed it from its mirror.
+    Unlinked,
+}
+
 /// A snapshot of all topics that clients may read. Shared by all coordinators of a broker.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Topology {
     topics: SharedMap<TopicName, TopicInfo>,
     names: SharedMap<TopicId, TopicName>,
+    pub(super) read_only: SharedMap<TopicId, ReadOnly>,
     /// While set, no offsets expire.
     pub(super) is_cleanup_paused: bool,
     /// Whether the feature level is below 13. Records must then omit the members' racks, and the
@@ -78,6 +87,11 @@ impl Topology {
             if is_groups_topic {
                 continue;
             }
+            topology.set_read_only(change.id(), change.after);
+            // A renamed topic's former name may belong to no topic any more.
+            if let Some(old) = change.before.filter(|it| after.topic(&it.name).is_none()) {
+                topology.topics.remove(&old.name);
+            }
             if let Some(topic) = change.after {
                 let info = TopicInfo {
                     id: topic.id,
@@ -90,6 +104,26 @@ impl Topology {
             }
         }
         topology
+    }
+
+    /// `topic` is `None` if it no longer exists.
+    fn set_read_only(&mut self, id: TopicId, topic: Option<&Topic>) {
+        let topic = topic.filter(|it| it.is_read_only);
+        let cause = topic.map(|it| match it.unpromoted_link() {
+            Some(_) => ReadOnly::Mirrored,
+            None => ReadOnly::Unlinked,
+        });
+        if self.read_only.get(&id) != cause.as_ref() {
+            match cause {
+                Some(cause) => self.read_only.insert(id, cause),
+                None => self.read_only.remove(&id),
+            };
+        }
+    }
+
+    /// Whether the topic exists, and is not read-only.
+    pub(super) fn is_writable(&self, id: TopicId) -> bool {
+        self.name(id).is_some() && self.read_only.get(&id).is_none()
     }
 
     /// `epoch` is `None` if the partition no longer exists.

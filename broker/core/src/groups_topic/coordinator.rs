@@ -207,7 +207,7 @@ impl Coordinator {
                 self.outbox.release_after(self.outbox.end(), response);
             }
             Input::Committed(high_watermark) => self.outbox.advance_committed(high_watermark),
-            Input::Topology(topology) => self.groups.set_topology(topology),
+            Input::Topology(topology) => self.groups().update_topology(topology),
             Input::Tick => {}
         }
     }

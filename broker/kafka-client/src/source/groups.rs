@@ -27,7 +27,7 @@ pub enum GroupKind {
     Streams,
     /// Acknowledges single records (KIP-932), and has no committed offsets.
     Share,
-    /// Workers of Kafka Connect or of a schema registry, which commit no offsets.
+    /// Workers of Kafka Connect or of a schema registry, which normally commit no offsets.
     Workers,
 }
 

@@ -139,7 +139,7 @@ async fn groups_come_from_every_broker() {
     let (cluster, source) = Cluster::start().await;
     assert_eq!(
         source.groups().await.unwrap(),
-        ["classic", "consumer", "streams"]
+        ["classic", "connect", "consumer", "streams"]
     );
     cluster.script(|it| {
         if let (1, Response::ListGroups(response)) = (it.node, &mut it.response) {
@@ -147,6 +147,31 @@ async fn groups_come_from_every_broker() {
         }
     });
     assert_fails(source.groups().await, "COORDINATOR_LOAD_IN_PROGRESS");
+}
+
+#[tokio::test]
+async fn only_describe_on_the_cluster_proves_that_all_groups_are_listed() {
+    const DESCRIBE: i32 = 1 << 8;
+    const OMITTED: i32 = i32::MIN;
+    for (operations, acls_code, is_complete) in [
+        (DESCRIBE, ErrorCode::ClusterAuthorizationFailed, true),
+        (0, ErrorCode::None, false),
+        (OMITTED, ErrorCode::SecurityDisabled, true),
+        (OMITTED, ErrorCode::ClusterAuthorizationFailed, false),
+    ] {
+        let (cluster, source) = Cluster::start().await;
+        cluster.script(move |it| match &mut it.response {
+            Response::Metadata(response) => response.cluster_authorized_operations = operations,
+            Response::DescribeAcls(response) => response.error_code = acls_code.into(),
+            _ => {}
+        });
+        let result = source.check_group_visibility().await;
+        if is_complete {
+            assert_eq!(result, Ok(()));
+        } else {
+            assert_fails(result, "Describe on the cluster");
+        }
+    }
 }
 
 #[tokio::test]

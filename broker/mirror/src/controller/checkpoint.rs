@@ -18,11 +18,13 @@ use super::Context;
 use crate::ends::{Leaders, Offsets, leaders, of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::host::MirroredOffset;
+use crate::inventory::{Item, Subject, groups};
 use crate::limits::{
     CHECKPOINT_IDLE_MS_MAX, CHECKPOINT_RECORD_INTERVAL_MS, OFFSET_REFRESH_MS, POLL_INTERVAL_MS,
 };
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
+use crate::queues::{Scope, SourceQueues};
 use crate::source::Position;
 use crate::state::{Duty, Notes, Problem, SharedState};
 
@@ -59,6 +61,7 @@ impl Checkpoints {
             return Ok(Notes::default());
         }
         let mut offsets = GroupOffsets::read(source, mirror, &topics, false).await?;
+        let queues = SourceQueues::read(context).await;
         // Read the metadata after the offsets, so that it lists every partition to which the
         // groups' jobs wrote before they committed.
         let metadata = source.metadata().await?;
@@ -74,6 +77,14 @@ impl Checkpoints {
         if included.is_empty() || !wait_for_records(context, state, &included, &ends).await? {
             return Ok(Notes::default());
         }
+        topics.retain(|(topic, _)| included.binary_search(&topic.id).is_ok());
+        let scope = Scope {
+            metadata: &metadata,
+            topics: &topics,
+            serial: image.revision(),
+            is_final: false,
+        };
+        let mut queue_notes = SourceQueues::checkpoint(queues, context, &scope).await;
         let mut committed = std::mem::take(&mut self.committed);
         if self.refresh_at_ms <= started.monotonic_ms {
             self.refresh_at_ms = started.monotonic_ms + OFFSET_REFRESH_MS;
@@ -81,20 +92,21 @@ impl Checkpoints {
         }
         let has_changed =
             |group: &str, offsets: &[_]| committed.get(group).is_none_or(|it| it != offsets);
-        let ignored = offsets.commit(host, image.revision(), has_changed).await;
-        self.committed = offsets.groups;
+        let refused = offsets.commit(host, image.revision(), has_changed).await;
+        self.committed = std::mem::take(&mut offsets.groups);
         if offsets.errors.is_empty() {
             state.lock().checkpoint_time_ms = Some(started.wall_ms);
             record(context, &included, started.wall_ms).await?;
         }
-        let problems = offsets
-            .errors
-            .into_iter()
-            .map(|it| Problem::new(FindingReason::MirrorStalled, it));
-        Ok(Notes {
-            problems: problems.collect(),
-            ignored,
-        })
+        let mut notes = groups::explain_refusals(context, &topics, &refused).await?;
+        notes.problems.append(&mut queue_notes.problems);
+        notes.ignored.append(&mut queue_notes.ignored);
+        let mut errors = offsets.error_messages();
+        let doubt = offsets.doubt;
+        errors.extend(doubt.map(|it| Item::unknown(Subject::AllGroups, it).to_string()));
+        let stalled = |it| Problem::new(FindingReason::MirrorStalled, it);
+        notes.problems.extend(errors.into_iter().map(stalled));
+        Ok(notes)
     }
 
     /// Returns the topics that this checkpoint includes. It leaves out each topic whose existing
@@ -137,9 +149,10 @@ impl Checkpoints {
 /// last record has been compared with the source (the overlap check), because the copy may have
 /// different records at these offsets.
 fn has_reached(leaders: &Leaders, key: &PartitionKey, end: Offset) -> bool {
-    leaders
-        .get(key)
-        .is_some_and(|it| it.progress.is_copying && it.leader.last_stable_offset >= end)
+    leaders.get(key).is_some_and(|it| {
+        planted::substitute(Bug::MirrorTrustsOffsets, it.progress.is_copying, true)
+            && it.leader.last_stable_offset >= end
+    })
 }
 
 /// Waits until the copies have reached `ends`. Returns `false` if a topic has stopped mirroring

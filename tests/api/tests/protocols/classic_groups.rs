@@ -64,6 +64,7 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
         metadata: "of mine".into(),
         sentinel: None,
         checkpoint: None,
+        baseline: None,
     };
     let (broker, principal, group) = (&client.broker, &client.principal, &client.group);
     let offsets = vec![(partition_1, committed.clone())];

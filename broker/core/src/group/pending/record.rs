@@ -111,6 +111,7 @@ fn read_offset(
             metadata: message.metadata.as_str().into(),
             sentinel: message.sentinel.and_then(NonZeroI64::new),
             checkpoint: None,
+            baseline: None,
         },
         written_at: Offset::new(message.written_at),
     });

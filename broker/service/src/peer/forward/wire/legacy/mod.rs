@@ -9,7 +9,9 @@ use std::num::{NonZeroI64, NonZeroU64};
 use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
 use headwater_core::group::consumer::MemberEpoch;
-use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern, queue};
+use headwater_core::group::{
+    Baseline, GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern, queue,
+};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::{GroupKey, TopicName};
 use headwater_core::replica::OrderStream;
@@ -127,7 +129,7 @@ macro_rules! scalars {
 scalars! {
     bool: bool;
     i32: i16, i32, GenerationId, MemberEpoch;
-    i64: i64, NonZeroI64;
+    i64: i64, NonZeroI64, Baseline;
     u32: u32, LeaderEpoch, PartitionIdx;
     u64: u64, NonZeroU64, usize, Offset, OrderStream, GroupEpoch;
     String: String, Box<str>, Cow<'static, str>, GroupKey, MemberId, InstanceId, TopicName, TopicPattern;

@@ -216,6 +216,8 @@ object!(CommittedOffset {
     "sentinel" => sentinel: Option<NonZeroI64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     "checkpoint" => checkpoint: Option<NonZeroU64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    "baseline" => baseline: Option<group::Baseline>,
 });
 
 object!(Client {

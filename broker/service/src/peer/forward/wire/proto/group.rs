@@ -81,6 +81,7 @@ message!(CommittedOffset => CommittedOffset {
     metadata => metadata,
     sentinel => sentinel,
     checkpoint => checkpoint,
+    baseline => baseline,
 });
 
 message!(group::CommitMirrored => CommitMirrored { serial => serial, offsets => offsets });

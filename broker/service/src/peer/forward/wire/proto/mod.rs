@@ -13,7 +13,9 @@ use bytes::Bytes;
 use headwater_conversions::{message, proto_trait, required, values};
 use headwater_core::group::classic::GenerationId;
 use headwater_core::group::consumer::MemberEpoch;
-use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern};
+use headwater_core::group::{
+    Baseline, GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern,
+};
 use headwater_core::ids::{PartitionIdx, Revision, TopicId};
 use headwater_core::names::{GroupKey, TopicName, TransactionalId};
 use headwater_core::replica::OrderStream;
@@ -39,6 +41,7 @@ values! {
     usize => u64: |it| *it as u64, |it| checked("size", it.try_into());
     NonZeroI64 => i64: |it| it.get(), |it| checked("sentinel", it.try_into());
     NonZeroU64 => u64: |it| it.get(), |it| checked("serial", it.try_into());
+    Baseline => i64: |it| it.to_i64(), |it| Ok(Baseline::from_i64(it));
     Box<str> => String: ToString::to_string, |it| Ok(it.into());
     Cow<'static, str> => String: ToString::to_string, |it| Ok(it.into());
     // Copy the bytes when decoding. A group stores them, and a slice would keep the whole request
