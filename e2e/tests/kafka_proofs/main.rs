@@ -12,6 +12,7 @@ mod faults;
 mod frameworks;
 mod job;
 mod mariadb;
+mod migrate_check;
 mod mirror;
 mod mirror_maker;
 mod schemas;

@@ -14,6 +14,7 @@ use headwater_mirror::source::{NodeId, SourceError, SourcePartition, SourceSetti
 use super::groups::{self, GroupKind};
 use super::topics::{by_topic, describe_configs};
 use crate::error::check_code;
+use crate::group_ids::GROUP_RESOURCE;
 use crate::pool::{Pool, Target};
 
 const BROKER_RESOURCE: i8 = 4;
@@ -59,6 +60,19 @@ impl Inspector<'_> {
         Ok(groups
             .map(|(id, kind)| (group_id::display_name(&id).to_owned(), kind))
             .collect())
+    }
+
+    /// Returns one result per group. Groups have settings since Kafka 4.0, which also introduced
+    /// version 1 of `ConsumerGroupHeartbeat`. The lists of an older source are empty.
+    pub async fn group_settings(
+        self,
+        groups: &[String],
+    ) -> Result<Vec<Result<Vec<SourceSetting>, SourceError>>, SourceError> {
+        let api = ApiKey::ConsumerGroupHeartbeat;
+        if !self.pool.supports(Target::Any, api, 1).await? {
+            return Ok(vec![Ok(Vec::new()); groups.len()]);
+        }
+        describe_configs(self.pool, Target::Any, GROUP_RESOURCE, groups).await
     }
 
     /// Returns the bytes on a broker's disks, by topic and partition.

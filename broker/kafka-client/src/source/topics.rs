@@ -25,6 +25,7 @@ const LATEST_TIMESTAMP: i64 = -1;
 const EARLIEST_TIMESTAMP: i64 = -2;
 const TOPIC_RESOURCE: i8 = 2;
 const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+const DEFAULT_CONFIG: i8 = 5;
 
 pub(super) async fn metadata(pool: &Pool) -> Result<SourceMetadata, SourceError> {
     let request = MetadataRequest {
@@ -172,7 +173,10 @@ fn to_settings(
         settings.push(SourceSetting {
             key: budget.copy(&config.name)?,
             value: budget.copy(value)?,
-            is_override: config.config_source == DYNAMIC_TOPIC_CONFIG,
+            is_override: match result.resource_type {
+                TOPIC_RESOURCE => config.config_source == DYNAMIC_TOPIC_CONFIG,
+                _ => config.config_source != DEFAULT_CONFIG,
+            },
         });
     }
     Ok(settings)

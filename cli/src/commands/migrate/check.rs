@@ -26,8 +26,9 @@ use crate::units::{parse_bytes, pluralize};
 /// Report what would block a move from a Kafka cluster
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-It only lists, describes and fetches, and needs no Headwater cluster. It sees the topics and
-groups that the file's login may describe. The exit code is 1 if there is a blocker.")]
+It only lists, describes and fetches, and needs no Headwater cluster. It sees the topics that
+the file's login may describe. The exit code is 1 if there is a blocker, such as groups that the
+login may not see.")]
 pub(crate) struct Args {
     /// Kafka client properties, with bootstrap.servers and any credentials
     #[arg(long, value_name = "FILE")]
@@ -79,7 +80,8 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     };
     // This command runs only a few fetches at once, so grant every memory reservation.
     let reserve: Reserve = Arc::new(|_| Box::pin(async { Arc::new(()) as Memory }));
-    let source = KafkaSource::new(args.source_config, None, reserve);
+    let source = KafkaSource::new(args.source_config, None, reserve)
+        .with_provider(headwater_broker::runtime::credential_provider());
     session
         .ui
         .note(format!("checking {}", config.bootstrap_servers.join(", ")));

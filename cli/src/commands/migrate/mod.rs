@@ -2,6 +2,7 @@
 
 mod check;
 mod convert;
+mod settings;
 
 use crate::failure::Outcome;
 use crate::session::Session;

@@ -32,11 +32,16 @@ fn a_source_passes_until_it_is_unreachable() {
         "topics",
         "records",
         "transactions",
-        "settings",
         "groups",
     ] {
         let passed = report["passed"].as_array().unwrap();
         assert!(passed.contains(&json!(name)), "{report:#}");
+    }
+    // This source has Headwater's defaults, except for its tier. So no other setting is reported.
+    let findings = report["findings"].as_array().unwrap().iter();
+    for finding in findings.filter(|it| it["check"] == "settings") {
+        let message = finding["message"].as_str().unwrap();
+        assert!(message.contains("set tier.url"), "{report:#}");
     }
     // The partition sizes that this source reports leave out its tier, so the command cannot
     // estimate the copy time.

@@ -24,7 +24,7 @@ pub(super) async fn check(
     node: NodeId,
     partitions: Vec<SourcePartition>,
 ) -> (Findings, Sizes) {
-    use Check::{AutoCreation, CopyTime, Records, Transactions};
+    use Check::{AutoCreation, CopyTime, Records, Settings, Transactions};
     let mut findings = Findings::default();
     let mut sizes = Vec::new();
     let inspector = source.inspect();
@@ -33,14 +33,14 @@ pub(super) async fn check(
         let message = format!("{error}; a mirror needs every address in advertised.listeners");
         findings.block(Check::Brokers, &broker, message);
         findings.skip(
-            &[Records, AutoCreation, Transactions, CopyTime],
+            &[Records, Settings, AutoCreation, Transactions, CopyTime],
             &broker,
             "no connection",
         );
         return (findings, sizes);
     }
     let settings = inspector.broker_settings(node).await;
-    if let Some(settings) = findings.or_skip(&[AutoCreation], &broker, settings) {
+    if let Some(settings) = findings.or_skip(&[Settings, AutoCreation], &broker, settings) {
         rules::broker_settings(&mut findings, &broker, &settings);
     }
     if partitions.is_empty() {
@@ -127,9 +127,7 @@ async fn first_batches(
 
 fn unreadable(findings: &mut Findings, subject: &str, error: &SourceError) {
     match error {
-        SourceError::Denied(_) | SourceError::OffsetOutOfRange => {
-            findings.skip(&[Check::Records], subject, error)
-        }
+        SourceError::OffsetOutOfRange => findings.skip(&[Check::Records], subject, error),
         _ => findings.block(Check::Records, subject, error),
     }
 }

@@ -1,7 +1,7 @@
 //! Generates the `Mirror` resource for a source. It refers to Secrets by name, and contains no
 //! credentials.
 
-use headwater_kafka_client::SourceConfig;
+use headwater_kafka_client::{Login, SourceConfig};
 
 use super::survey::Scope;
 
@@ -33,14 +33,51 @@ pub(super) fn mirror(config: &SourceConfig, scope: &Scope) -> String {
         }
     }
     if let Some(login) = &config.login {
-        text += &format!("    sasl:\n      mechanism: {}\n", login.mechanism());
-        text += &format!("      username: {}\n", quote(&login.username));
-        text += "      passwordSecret: {name: kafka-login}  # create it with the key password\n";
+        text += &login_fields(login);
     }
     for (key, filter) in [("topics", &scope.topics), ("groups", &scope.groups)] {
         let include = list(&filter.include);
         let exclude = list(&filter.exclude);
         text += &format!("  {key}: {{include: {include}, exclude: {exclude}}}\n");
+    }
+    text
+}
+
+fn login_fields(login: &Login) -> String {
+    let field = |name: &str, value: &str| format!("      {name}: {}\n", quote(value));
+    let mut text = String::new();
+    match login {
+        Login::Password(user) => {
+            text += &format!("    sasl:\n      mechanism: {}\n", login.mechanism());
+            text += &field("username", &user.username);
+            text +=
+                "      passwordSecret: {name: kafka-login}  # create it with the key password\n";
+        }
+        Login::OAuth(client) => {
+            text += "    oauth:\n";
+            text += &field("tokenUrl", client.token_endpoint.as_str());
+            text += &field("clientId", &client.client_id);
+            text += "      clientSecret: {name: kafka-login}  # create it with the key password\n";
+            text.extend(client.scope.iter().map(|it| field("scope", it)));
+            if !client.extensions.is_empty() {
+                text += &format!(
+                    "      extensions: {}\n",
+                    serde_json::json!(client.extensions)
+                );
+            }
+            if client.ca.is_some() {
+                text += "      caSecret: issuer-ca  # create it with ca.crt\n";
+            }
+        }
+        Login::MskIam(iam) => {
+            text += "    mskIam:\n";
+            text.extend(iam.region.iter().map(|it| field("region", it)));
+            text += if iam.keys.is_some() {
+                "      credentialsSecret: kafka-login  # create it with access_key_id and secret_access_key\n"
+            } else {
+                "      useBrokerIdentity: true  # give the brokers' ServiceAccount a role\n"
+            };
+        }
     }
     text
 }

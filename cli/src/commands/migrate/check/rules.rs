@@ -16,6 +16,7 @@ use headwater_mirror::{acls, settings};
 use headwater_record::{RecordError, source_batches};
 
 use super::findings::{Check, Findings};
+use crate::commands::migrate::settings::{Assessment, Level};
 
 /// The namespace in which topic names are validated. Any will do, because the limits on names are
 /// the same in all.
@@ -62,6 +63,25 @@ pub(super) fn first_batch(findings: &mut Findings, topic: &str, batches: Bytes) 
     findings.block(Check::Records, topic, message);
 }
 
+/// Reports each setting that differs from Headwater and matters, and each one that is unclassified.
+pub(super) fn differences(
+    findings: &mut Findings,
+    level: Level,
+    subject: &str,
+    source: &[SourceSetting],
+) {
+    for setting in source {
+        let SourceSetting { key, value, .. } = setting;
+        let assessment = level.assess(key, value);
+        if assessment == Assessment::Unclassified && !setting.is_override {
+            let cause = "these have the source's defaults, and are unknown to Headwater";
+            findings.skip(&[Check::Settings], key, cause);
+        } else if let Some(message) = assessment.message(key, value) {
+            findings.warn(Check::Settings, subject, message);
+        }
+    }
+}
+
 pub(super) fn topic_settings(findings: &mut Findings, topic: &str, source: &[SourceSetting]) {
     if let Err(error) = settings::copy(&TopicConfig::default(), source) {
         findings.block(
@@ -70,12 +90,8 @@ pub(super) fn topic_settings(findings: &mut Findings, topic: &str, source: &[Sou
             format!("{error}; change it at the source"),
         );
     }
+    differences(findings, Level::Topic, topic, source);
     let mut warn = |message: &str| findings.warn(Check::Settings, topic, message);
-    for setting in settings::ignored(source) {
-        warn(&format!(
-            "{setting} is not copied; Headwater's own settings apply"
-        ));
-    }
     if value(source, "max.message.bytes")
         .parse()
         .is_ok_and(|it: usize| it > BATCH_BYTES_MAX)
@@ -140,6 +156,7 @@ pub(super) fn open_transaction(findings: &mut Findings, topic: &str, idle_ms: i6
 }
 
 pub(super) fn broker_settings(findings: &mut Findings, broker: &str, source: &[SourceSetting]) {
+    differences(findings, Level::Broker, broker, source);
     let check = Check::AutoCreation;
     match value(source, "auto.create.topics.enable") {
         "false" => {}
@@ -159,8 +176,8 @@ pub(super) fn broker_settings(findings: &mut Findings, broker: &str, source: &[S
 pub(super) fn group(findings: &mut Findings, name: &str, kind: GroupKind) {
     let message = match (kind, GroupKey::new(NAMESPACE, name)) {
         (GroupKind::Share, Ok(_)) => {
-            let message = "a mirror does not copy the state of share groups; set their start offsets \
-                           with `kafka-share-groups --reset-offsets` before their consumers move";
+            let message = "a share group becomes a queue that starts at its oldest unfinished \
+                           record, so later records may be delivered again; let it finish first";
             return findings.warn(Check::Groups, name, message);
         }
         (GroupKind::Streams, _) => {

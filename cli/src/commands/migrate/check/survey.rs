@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use headwater_core::metadata::NameFilter;
-use headwater_kafka_client::KafkaSource;
+use headwater_kafka_client::{GroupKind, KafkaSource};
 use headwater_mirror::limits::NAMES_PER_REQUEST_MAX;
+use headwater_mirror::selects_topic;
 use headwater_mirror::source::{NodeId, Source as _, SourceError, SourcePartition, SourceTopic};
 
 use super::findings::{Check, Findings};
 use super::report::{Report, TopicSize};
 use super::{partitions, rules};
+use crate::commands::migrate::settings::Level;
 
 /// Brokers that are checked at once. Each holds one fetch response in memory.
 const PARALLEL_BROKERS_MAX: usize = 8;
@@ -55,7 +57,7 @@ impl Survey<'_> {
         self.report.brokers = self.source.inspect().brokers().await?;
         self.report.cluster_id = Some(metadata.cluster_id);
         let mut topics = metadata.topics;
-        topics.retain(|name, topic| !topic.is_internal && self.scope.topics.matches(name));
+        topics.retain(|name, topic| selects_topic(&self.scope.topics, name, topic));
         if topics.is_empty() {
             use Check::{CopyTime, Records, Settings, Topics, Transactions};
             let cause = "no topic matches, or the login may describe none";
@@ -119,15 +121,18 @@ impl Survey<'_> {
 
     async fn check_settings(&mut self, topics: &[String]) {
         let findings = &mut self.findings;
-        let checks = [Check::Settings, Check::CopyTime];
         for names in topics.chunks(NAMES_PER_REQUEST_MAX) {
             let results = self.source.topic_settings(names).await;
-            let Some(results) = findings.or_skip(&checks, "", results) else {
-                return;
-            };
+            let results = results.unwrap_or_else(|error| vec![Err(error); names.len()]);
             for (name, result) in names.iter().zip(results) {
-                let Some(settings) = findings.or_skip(&checks, name, result) else {
-                    continue;
+                let settings = match result {
+                    Ok(settings) => settings,
+                    // A mirror creates no topic without its settings.
+                    Err(error) => {
+                        findings.block(Check::Settings, name, error);
+                        findings.skip(&[Check::CopyTime], name, "its settings are unknown");
+                        continue;
+                    }
                 };
                 rules::topic_settings(findings, name, &settings);
                 if let Some(seconds) = self.report.copy_seconds {
@@ -137,13 +142,45 @@ impl Survey<'_> {
         }
     }
 
+    /// A group that the mirror cannot see would lose its offsets, so any doubt is a blocker.
     async fn check_groups(&mut self) {
-        let groups = self.source.inspect().groups().await;
-        if let Some(mut groups) = self.findings.or_skip(&[Check::Groups], "", groups) {
-            groups.retain(|name, _| self.scope.groups.matches(name));
-            self.report.group_count = Some(groups.len());
-            for (name, kind) in groups {
-                rules::group(&mut self.findings, &name, kind);
+        if self.scope.groups.include.iter().all(String::is_empty) {
+            self.report.group_count = Some(0);
+            return;
+        }
+        let visibility = self.source.check_group_visibility().await;
+        if let Err(error) = &visibility {
+            let message = format!("the source may hide groups from this login: {error}");
+            self.findings.block(Check::Groups, "", message);
+        }
+        let mut groups = match self.source.inspect().groups().await {
+            Ok(groups) => groups,
+            Err(error) => return self.findings.block(Check::Groups, "", error),
+        };
+        groups.retain(|name, _| self.scope.groups.matches(name));
+        self.report.group_count = visibility.is_ok().then_some(groups.len());
+        for (name, kind) in &groups {
+            rules::group(&mut self.findings, name, *kind);
+        }
+        groups.retain(|_, kind| matches!(kind, GroupKind::Consumer | GroupKind::Share));
+        self.check_group_settings(&groups).await;
+    }
+
+    async fn check_group_settings(&mut self, groups: &BTreeMap<String, GroupKind>) {
+        let findings = &mut self.findings;
+        let names = Vec::from_iter(groups.keys().cloned());
+        for names in names.chunks(NAMES_PER_REQUEST_MAX) {
+            let results = self.source.inspect().group_settings(names).await;
+            let results = results.unwrap_or_else(|error| vec![Err(error); names.len()]);
+            for (name, result) in names.iter().zip(results) {
+                match result {
+                    Ok(settings) => rules::differences(findings, Level::Group, name, &settings),
+                    // A mirror copies no queue without its settings.
+                    Err(error) if groups[name] == GroupKind::Share => {
+                        findings.block(Check::Settings, name, error);
+                    }
+                    Err(error) => findings.skip(&[Check::Settings], name, error),
+                }
             }
         }
     }
@@ -152,10 +189,6 @@ impl Survey<'_> {
         let findings = &mut self.findings;
         let inspector = self.source.inspect();
         let acls = self.source.acls().await;
-        if let Err(SourceError::Denied(_)) = acls {
-            let cause = "without Describe on the cluster, the source lists only the groups that the login may describe";
-            findings.skip(&[Check::Groups], "", cause);
-        }
         if let Some(acls) = findings.or_skip(&[Check::Acls, Check::Users], "", acls) {
             rules::acls(findings, &acls);
         }

@@ -52,11 +52,37 @@ fn unusable_settings_block_and_risky_ones_warn() {
         (
             "unclean.leader.election.enable",
             "true",
-            &["unclean election", "", "not copied", ""],
+            &["unclean election", ""],
         ),
+        ("preallocate", "true", &[]),
+        ("vendor.validation", "true", &["unknown to Headwater", ""]),
     ] {
         let settings = settings(&[(key, value)]);
         check(|it| rules::topic_settings(it, "a", &settings), expected);
+    }
+}
+
+#[test]
+fn a_brokers_settings_pass_only_if_all_are_classified_and_harmless() {
+    for (key, is_override, expected) in [
+        ("num.io.threads", true, &[][..]),
+        ("offsets.retention.minutes", true, &["warning", "broker 1"]),
+        ("vendor.limit", true, &["warning", "broker 1"]),
+        ("vendor.limit", false, &["not checked", "vendor.limit"]),
+    ] {
+        let setting = |key: &str, value: &str| SourceSetting {
+            key: key.into(),
+            value: value.into(),
+            is_override,
+        };
+        let settings = [
+            setting("auto.create.topics.enable", "false"),
+            setting(key, "129600"),
+        ];
+        check(
+            |it| rules::broker_settings(it, "broker 1", &settings),
+            expected,
+        );
     }
 }
 

@@ -1,6 +1,7 @@
 //! `headwater migrate convert`: turns Strimzi's resources into Headwater's.
 
 mod acls;
+mod cluster;
 mod manifest;
 mod strimzi;
 #[cfg(test)]
@@ -16,7 +17,7 @@ use std::path::{Path, PathBuf};
 use headwater_settings::names::is_namespace;
 
 use self::manifest::Manifest;
-use self::strimzi::{KafkaSpec, Resource};
+use self::strimzi::Resource;
 use crate::failure::{Failure, Outcome};
 use crate::output::print_line;
 use crate::session::Session;
@@ -104,16 +105,18 @@ fn convert(resources: &[Resource], namespace: &str, cluster: Option<&str>) -> Ou
     let mut manifest = Manifest::new(namespace, cluster);
     let mut kafka = None;
     if let Some(resource) = resources.iter().find(|it| it.kind == "Kafka") {
-        let spec: KafkaSpec = resource.spec().map_err(|why| failed(resource, why))?;
-        if let Some(users) = spec.kafka.authorization.get("superUsers") {
-            manifest.note(
-                resource,
-                &format!("the super users {users} get only their ACLs"),
-            );
-        }
-        kafka = Some(spec.kafka);
+        let converted = cluster::convert(resource, &mut manifest);
+        kafka = Some(converted.map_err(|why| failed(resource, why))?);
     }
     for resource in resources {
+        // Applying a spec that Kafka does not have could shorten a retention, or widen a grant.
+        if let Some(cause) = resource.unapplied_cause()
+            && ["KafkaTopic", "KafkaUser"].contains(&&*resource.kind)
+        {
+            let note = format!("skipped, because {cause}, so Kafka may have other settings");
+            manifest.note(resource, &note);
+            continue;
+        }
         let converted = match (resource.kind.as_str(), &kafka) {
             ("Kafka", _) => Ok(()),
             ("KafkaTopic", Some(kafka)) => topic::convert(resource, kafka, &mut manifest),

@@ -31,7 +31,8 @@ pub(super) struct Metadata {
     #[serde(default)]
     labels: Value,
     #[serde(default)]
-    pub(super) annotations: Value,
+    annotations: Value,
+    generation: Option<u64>,
 }
 
 impl Resource {
@@ -45,6 +46,39 @@ impl Resource {
         }
         let spec = self.spec.clone().unwrap_or(json!({}));
         serde_json::from_value(spec).map_err(|error| format!("spec: {error}"))
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.is_annotated("strimzi.io/pause-reconciliation", true)
+    }
+
+    /// Returns the reason why Strimzi may not have applied the spec to Kafka.
+    pub(super) fn unapplied_cause(&self) -> Option<&'static str> {
+        let observed = self.status["observedGeneration"].as_u64();
+        let mut conditions = self.status["conditions"].as_array().into_iter().flatten();
+        let has_failed = |condition: &Value| match condition["type"].as_str() {
+            Some("Ready") => condition["status"] == "False",
+            Some("NotReady") => condition["status"] == "True",
+            _ => false,
+        };
+        if self.is_paused() {
+            Some("strimzi.io/pause-reconciliation is set")
+        } else if self.is_annotated("strimzi.io/managed", false) {
+            Some("it is unmanaged")
+        } else if observed.is_some() && observed < self.metadata.generation {
+            Some("Strimzi has not seen its last change")
+        } else if conditions.any(has_failed) {
+            Some("it is not ready")
+        } else {
+            None
+        }
+    }
+
+    fn is_annotated(&self, key: &str, expected: bool) -> bool {
+        match &self.metadata.annotations[key] {
+            Value::String(text) => text.eq_ignore_ascii_case(&expected.to_string()),
+            other => *other == expected,
+        }
     }
 
     pub(super) fn cluster(&self) -> Option<&str> {
@@ -102,6 +136,8 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<Resource>, String> {
 #[derive(Deserialize)]
 pub(super) struct KafkaSpec {
     pub(super) kafka: Kafka,
+    #[serde(flatten)]
+    pub(super) others: Config,
 }
 
 #[derive(Deserialize)]
@@ -110,6 +146,10 @@ pub(super) struct Kafka {
     pub(super) config: Option<Config>,
     #[serde(default)]
     pub(super) authorization: Value,
+    #[serde(default)]
+    pub(super) listeners: Vec<Value>,
+    #[serde(flatten)]
+    pub(super) others: Config,
 }
 
 #[derive(Deserialize)]

@@ -87,6 +87,78 @@ fn a_topic_keeps_its_effective_retention() {
 }
 
 #[test]
+fn each_part_of_the_kafka_resource_that_matters_is_reported() {
+    let kafka = "kafka: {
+        config: {offsets.retention.minutes: 129600, num.io.threads: 64, vendor.key: hunter2},
+        listeners: [{name: outer, type: route, authentication: {type: oauth}}],
+        authorization: {type: keycloak}, tieredStorage: {}, jvmOptions: {}, novelty: 1}";
+    let text = output(resource("Kafka", kafka) + &resource("KafkaTopic", "")).unwrap();
+    for part in [
+        "offsets.retention.minutes=129600 is not copied; set groups.offsets_retention",
+        "vendor.key is set",
+        "oauth login of listener outer",
+        "external address",
+        "keycloak authorization",
+        "spec.kafka.tieredStorage",
+        "spec.kafka.novelty",
+    ] {
+        assert!(text.contains(part), "no {part} in {text}");
+    }
+    for part in ["num.io.threads", "jvmOptions", "hunter2"] {
+        assert!(!text.contains(part), "{part} in {text}");
+    }
+}
+
+#[test]
+fn a_spec_that_strimzi_has_not_applied_is_not_converted() {
+    let paused = "annotations: {strimzi.io/pause-reconciliation: 'true'},";
+    let changed = |resource: &str, metadata: &str, status: &str| {
+        resource.replace("{name: a,", &format!("{{name: a, {metadata}"))
+            + &format!("status: {{{status}}}\n")
+    };
+    let kafka = resource("Kafka", "kafka: {}");
+    let short = resource("KafkaTopic", "config: {retention.ms: 1000}");
+    for (metadata, status, expected) in [
+        (paused, "", "pause-reconciliation"),
+        (
+            "annotations: {strimzi.io/managed: 'false'},",
+            "",
+            "unmanaged",
+        ),
+        ("generation: 3,", "observedGeneration: 2", "last change"),
+        (
+            "",
+            "conditions: [{type: Ready, status: 'False'}]",
+            "not ready",
+        ),
+    ] {
+        for resource in [&short, &user("")] {
+            let text = output(kafka.clone() + &changed(resource, metadata, status)).unwrap();
+            assert!(text.contains(expected) && !text.contains("kind:"), "{text}");
+        }
+    }
+    let applied = changed(&short, "generation: 3,", "observedGeneration: 3");
+    assert_eq!(spec(&(kafka.clone() + &applied))["retention"]["time"], "1s");
+    let error = output(changed(&kafka, paused, "") + &short).unwrap_err();
+    assert!(error.contains("paused"), "{error}");
+}
+
+#[test]
+fn a_topic_keeps_the_timestamp_limit_of_an_old_kafka() {
+    let key = "message.timestamp.difference.max.ms";
+    for (broker, own, expected) in [
+        (String::new(), String::new(), "36500d"),
+        (format!("log.{key}: 7200000"), String::new(), "2h"),
+        (format!("log.{key}: 7200000"), format!("{key}: 60000"), "1m"),
+    ] {
+        let kafka = resource("Kafka", &format!("kafka: {{config: {{{broker}}}}}"));
+        let topic = resource("KafkaTopic", &format!("config: {{{own}}}"));
+        let spec = spec(&format!("{kafka}status: {{kafkaVersion: 3.5.1}}\n{topic}"));
+        assert_eq!(spec["config"]["timestamp_ahead_max"], expected);
+    }
+}
+
+#[test]
 fn a_user_with_a_deny_rule_gets_nothing_before_that_rule() {
     let deny = "{type: deny, resource: {type: topic, name: pay}, operations: [All]}";
     let input = user(&(read_acl("type: topic, name: '*'") + deny));

@@ -36,13 +36,6 @@ pub(super) fn convert(
         manifest.note(resource, "skipped, because the topic is internal");
         return Ok(());
     }
-    if text(&resource.metadata.annotations["strimzi.io/managed"]) == "false" {
-        manifest.note(
-            resource,
-            "skipped, because the spec of an unmanaged topic may be outdated",
-        );
-        return Ok(());
-    }
     TopicName::parse(&format!("{}/{name}", manifest.namespace), "")
         .map_err(|error| format!("spec.topicName: {error}"))?;
     manifest.claim("the topic", name)?;
@@ -56,6 +49,10 @@ pub(super) fn convert(
         spec["topicName"] = json!(name);
     }
     let mut values = inherited(kafka)?;
+    // Older versions limit past and future timestamps with one key.
+    let own = source.config.as_ref();
+    let limit = own.and_then(|it| it.get("message.timestamp.difference.max.ms"));
+    values.extend(limit.map(|it| ("message.timestamp.after.max.ms", text(it))));
     values.extend(
         source
             .config
@@ -110,7 +107,9 @@ fn inherited<'a>(kafka: &Kafka) -> Result<BTreeMap<&'a str, String>, String> {
         .as_ref()
         .is_some_and(|it| it.starts_with("2.") || it.starts_with("3."));
     if is_older && broker_value(kafka, "log.message.timestamp.after.max.ms").is_none() {
-        values.insert("message.timestamp.after.max.ms", i64::MAX.to_string());
+        let limit = broker_value(kafka, "log.message.timestamp.difference.max.ms");
+        let limit = limit.unwrap_or_else(|| i64::MAX.to_string());
+        values.insert("message.timestamp.after.max.ms", limit);
     }
     Ok(values)
 }
@@ -187,7 +186,7 @@ fn number(kafka: &Kafka, key: &str) -> Result<Option<i64>, String> {
     broker_value(kafka, key).map(parse).transpose()
 }
 
-fn text(value: &Value) -> String {
+pub(super) fn text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         Value::Array(items) => Vec::from_iter(items.iter().map(text)).join(","),

@@ -1,5 +1,8 @@
 # Differences:
 #   Kafka old: the super users ["CN=root"] get only their ACLs
+#   Kafka old: log.retention.hours=-1 is not copied; for new topics, set topics.retention_time, which is 7d
+#   Kafka old: num.partitions=2 is not copied; for new topics, set topics.partitions
+#   Kafka old: it creates topics on first use; set topics.auto_create if clients rely on that
 #   KafkaTopic converted-prices: max.message.bytes=104857600 is out of range, and becomes 16MiB
 #   KafkaTopic converted-prices: preallocate=true is left out, because a Topic has no such field
 #   KafkaTopic consumer-offsets: skipped, because the topic is internal
