@@ -17,6 +17,8 @@ pub struct Timers {
     pub error_grace_ms: u64,
     /// A planned promotion requires that the source's end offsets stay unchanged for this long.
     pub quiet_ms: u64,
+    /// A verification waits at most this long for the copy to reach the source's end.
+    pub verify_wait_ms_max: u64,
 }
 
 impl Default for Timers {
@@ -27,6 +29,7 @@ impl Default for Timers {
             checkpoint_wait_ms_max: 120_000,
             error_grace_ms: 30_000,
             quiet_ms: 10_000,
+            verify_wait_ms_max: 10_000,
         }
     }
 }

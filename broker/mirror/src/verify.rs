@@ -1,70 +1,35 @@
 //! Compares the decoded records of a partition with those of its source.
 
+mod coverage;
 mod keys;
+mod partitions;
 mod reader;
 
 use std::ops::Range;
 
-use headwater_core::ids::{PartitionIdx, TopicId};
-use headwater_core::metadata::{LinkState, MirrorLink, Rejected};
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::MirrorLink;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
+pub use self::coverage::Uncompared;
 use self::keys::KeyTable;
+pub use self::partitions::{PartitionName, VerifiedPartition, verify, verify_partitions};
 use self::reader::{Reader, Side};
 use crate::controller::Context;
 use crate::ends::leaders;
 use crate::error::MirrorError;
-use crate::host::Host;
 use crate::limits::VERIFIED_KEYS_MAX;
 use crate::links;
 use crate::source::{NodeId, Position, SourceError, SourceMetadata, SourcePartition};
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Verification {
     /// The compared offsets: those that both the source and the copy still have.
     pub offsets: Range<Offset>,
     pub equal_records: u64,
     /// The first differing offset, with a description.
     pub difference: Option<(Offset, String)>,
-}
-
-/// Compares one partition with its source. `name` is the mirror's name, and `topic` is the topic's
-/// name at the source. A promoted topic is compared only up to the offset at which it was promoted.
-pub async fn verify(
-    host: &dyn Host,
-    name: &str,
-    topic: &str,
-    partition: u32,
-) -> Result<Verification, MirrorError> {
-    let image = host.image();
-    let mirror = image.mirror(name)?;
-    let linked = image
-        .linked_topics(name)
-        .find(|(_, link)| link.source_name == topic);
-    let (topic, link) = linked.ok_or_else(|| links::unknown_topic(topic))?;
-    let end = match &link.state {
-        LinkState::Promoted { ends } => ends.get(partition as usize).copied(),
-        _ => topic
-            .partitions
-            .get(partition as usize)
-            .map(|_| Offset::MAX),
-    };
-    let end = end.ok_or_else(|| Rejected::Invalid {
-        field: "partition".into(),
-        given: partition.to_string(),
-        allowed: "give the index of a mirrored partition".to_owned(),
-    })?;
-    let source = host.connect(mirror);
-    let context = Context {
-        host,
-        source: &*source,
-        mirror,
-    };
-    let key = topic.id.partition(PartitionIdx(partition));
-    let is_compacted = topic.config.has_compacting_policy();
-    let comparison = Comparison::new(context, &source.metadata().await?, link, key, is_compacted)?;
-    comparison.run(Offset::ZERO..end).await
 }
 
 pub(crate) struct Comparison<'a> {
@@ -97,7 +62,11 @@ impl<'a> Comparison<'a> {
 
     /// Compares those of the `requested` offsets that both sides have.
     pub(crate) async fn run(&self, requested: Range<Offset>) -> Result<Verification, MirrorError> {
-        let mut offsets = self.common_offsets(requested).await?;
+        self.run_common(self.common_offsets(requested).await?).await
+    }
+
+    /// Compares `offsets`, which both sides had a moment ago.
+    async fn run_common(&self, mut offsets: Range<Offset>) -> Result<Verification, MirrorError> {
         loop {
             let result = self.compare(offsets.clone()).await;
             if result.as_ref().is_ok_and(|it| it.difference.is_none()) {

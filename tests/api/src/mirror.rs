@@ -22,6 +22,7 @@ pub(crate) fn short_timers() -> Timers {
         sync_interval_ms: 2_000,
         error_grace_ms: 2_000,
         quiet_ms: 3_000,
+        verify_wait_ms_max: 5_000,
         ..Timers::default()
     }
 }

@@ -21,6 +21,11 @@ impl Selection {
         self.topics.iter().map(String::as_str).collect()
     }
 
+    pub(super) fn includes(&self, source_topic: &str) -> bool {
+        let mut patterns = self.topics.iter();
+        self.topics.is_empty() || patterns.any(|it| matches_pattern(it, source_topic))
+    }
+
     /// Returns the selected topics. Fails if a pattern matches no topic, or if the mirror has no
     /// topics.
     pub(super) fn resolve<'a>(&self, mirror: &'a Mirror) -> Outcome<Vec<&'a MirroredTopic>> {

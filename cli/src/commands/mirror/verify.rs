@@ -1,22 +1,47 @@
-//! `headwater mirror verify`: compares each partition with its source.
+//! `headwater mirror verify`: compares each partition, group and queue with its source.
 
-use headwater_client::{Error, MirrorVerification};
-use serde::Serialize;
+mod meter;
+mod report;
 
-use super::get;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use headwater_client::{
+    Admin, Error, Mirror, MirrorCoverage, MirrorInventory, MirrorItem, MirrorSubject,
+    SourcePartition,
+};
+use tokio::time::{Instant, sleep};
+
+use self::meter::Meter;
+use self::report::{PartitionView, Report};
+use super::failed;
 use super::selection::Selection;
-use super::views::section;
-use crate::failure::{Failure, Outcome};
-use crate::output::{OutputArgs, Printable, columns, print};
+use crate::commands::listing::matches_pattern;
+use crate::failure::Outcome;
+use crate::output::{OutputArgs, print};
 use crate::session::Session;
-use crate::terminal::inline;
-use crate::units::{format_count, pluralize};
 
-/// After this many errors in a row, the other partitions are skipped. Checking each of them could
-/// take a full timeout.
-const CONSECUTIVE_ERRORS_MAX: usize = 3;
+/// A broker runs two verifications at once.
+const CONCURRENT_CALLS_MAX: usize = 2;
+/// The API's limit.
+const CALL_PARTITIONS_MAX: usize = 100;
+/// A broker compares this many partitions of a call at once.
+const CALL_PARTITIONS_MIN: usize = 4;
+/// Progress is known only when a call returns, so a call gets no further partitions once it has
+/// this many offsets.
+const CALL_OFFSETS_MAX: u64 = 1_000_000;
+/// A whole call fails only if the broker or the source is unreachable. After this many such failures
+/// in a row, the other calls are skipped, because each could take a full timeout.
+const CONSECUTIVE_FAILURES_MAX: usize = 3;
+/// A group or a queue that is new at the source needs a checkpoint. This allows for two.
+const CHECKPOINT_WAIT: Duration = Duration::from_secs(12);
+const CHECKPOINT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
+#[command(after_help = "\
+It compares the records that the source had at the start, and waits up to 10 seconds for their
+copy, so clients may keep running. With --topics, it leaves out groups and queues.")]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -24,172 +49,155 @@ pub(crate) struct Args {
     output: OutputArgs,
 }
 
-#[derive(Default, Serialize)]
-struct Report {
-    partitions: Vec<PartitionView>,
-}
-
-#[derive(Default, Serialize)]
-struct PartitionView {
-    /// The topic's name at the source.
-    topic: String,
-    partition: u32,
-    /// Whether the partition was compared. False after an error, and if it was skipped.
-    checked: bool,
-    start_offset: Option<u64>,
-    end_offset: Option<u64>,
-    equal_records: u64,
-    difference_offset: Option<u64>,
-    difference: String,
-    error: Option<String>,
-}
-
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
+    let selection = &args.selection;
     let (admin, _) = session.admin("verify a mirror").await?;
-    let mirror = get(&admin, &args.selection.name).await?;
-    let mut report = Report::default();
-    let mut errors = 0;
-    let bar = session.ui.progress(None);
-    for topic in args.selection.resolve(&mirror)? {
-        for partition in &topic.partitions {
-            let mut view = PartitionView {
-                topic: topic.source_topic.clone(),
-                partition: partition.partition,
-                ..PartitionView::default()
-            };
-            if errors < CONSECUTIVE_ERRORS_MAX {
-                let response = admin
-                    .verify_mirror(&mirror.name, &view.topic, view.partition)
-                    .await;
-                errors = if response.is_ok() { 0 } else { errors + 1 };
-                view.record(response);
-                bar.inc(view.equal_records);
-            }
-            report.partitions.push(view);
+    let checkpoint_deadline = Instant::now() + CHECKPOINT_WAIT;
+    let mirror = admin.get_mirror_with_inventory(&selection.name).await;
+    let mirror = mirror.map_err(failed("find", &selection.name))?;
+    if !matches_inventory(selection, &mirror) {
+        selection.resolve(&mirror)?;
+    }
+    let calls = calls(selection, &mirror);
+    let mut meter = Meter::new(&session.ui, calls.iter().map(Vec::len).sum());
+    let partitions = compare_all(&admin, &mirror, &calls, &mut meter).await;
+    drop(meter);
+    let mut inventory = mirror.inventory.clone();
+    if let Some(inventory) = &mut inventory {
+        inventory.items.retain(|it| is_selected(selection, it));
+        if partitions.iter().all(PartitionView::is_copied) {
+            await_checkpoint(&admin, &mirror.name, inventory, checkpoint_deadline).await?;
         }
     }
-    bar.finish_and_clear();
+    let report = Report::new(&mirror, partitions, inventory, selection.topics.is_empty());
     print(args.output.output, &report)?;
     report.outcome()
 }
 
-impl PartitionView {
-    fn record(&mut self, response: Result<MirrorVerification, Error>) {
-        match response {
-            Ok(verification) => {
-                self.checked = true;
-                self.start_offset = Some(verification.start_offset);
-                self.end_offset = Some(verification.end_offset);
-                self.equal_records = verification.equal_records;
-                self.difference_offset = verification.difference_offset;
-                self.difference = verification.difference;
+/// Whether the selection names topics of the source. Those without a copy then appear in the report.
+fn matches_inventory(selection: &Selection, mirror: &Mirror) -> bool {
+    let items = mirror.inventory.iter().flat_map(|it| &it.items);
+    let topics = Vec::from_iter(items.filter(|it| it.subject == MirrorSubject::Topic));
+    let is_used = |pattern: &String| topics.iter().any(|it| matches_pattern(pattern, &it.name));
+    !topics.is_empty() && selection.topics.iter().all(is_used)
+}
+
+fn is_selected(selection: &Selection, item: &MirrorItem) -> bool {
+    match item.subject {
+        MirrorSubject::AllTopics => true,
+        MirrorSubject::Topic | MirrorSubject::Partition => selection.includes(&item.name),
+        _ => selection.topics.is_empty(),
+    }
+}
+
+/// Splits the selected partitions into calls.
+fn calls(selection: &Selection, mirror: &Mirror) -> Vec<Vec<SourcePartition>> {
+    let mut calls = Vec::new();
+    let mut call = Vec::new();
+    let mut offsets = 0_u64;
+    let topics = mirror.topics.iter();
+    for topic in topics.filter(|it| selection.includes(&it.source_topic)) {
+        for partition in &topic.partitions {
+            let is_large = offsets >= CALL_OFFSETS_MAX && call.len() >= CALL_PARTITIONS_MIN;
+            if is_large || call.len() == CALL_PARTITIONS_MAX {
+                calls.push(std::mem::take(&mut call));
+                offsets = 0;
             }
-            Err(error) => self.error = Some(error.to_string()),
+            call.push(SourcePartition::new(
+                &topic.source_topic,
+                partition.partition,
+            ));
+            offsets = offsets.saturating_add(partition.end_offset.unwrap_or_default());
         }
     }
-
-    fn name(&self) -> String {
-        format!("{}/{}", self.topic, self.partition)
-    }
+    calls.extend((!call.is_empty()).then_some(call));
+    calls
 }
 
-impl Report {
-    fn differences(&self) -> Vec<String> {
-        let describe = |it: &PartitionView| {
-            let offset = it.difference_offset?;
-            Some(format!(
-                "{} first differs at offset {offset}: {}",
-                it.name(),
-                it.difference
-            ))
-        };
-        self.partitions.iter().filter_map(describe).collect()
+/// Returns one view for each partition of the calls, in their order.
+async fn compare_all(
+    admin: &Admin,
+    mirror: &Mirror,
+    calls: &[Vec<SourcePartition>],
+    meter: &mut Meter<'_>,
+) -> Vec<PartitionView> {
+    let mut views = Vec::from_iter(calls.iter().map(|call| {
+        let skipped = call.iter().map(PartitionView::skipped);
+        Vec::from_iter(skipped)
+    }));
+    let mut pending = Vec::new();
+    for views in &mut views {
+        pending.push(async move {
+            let result = compare(admin, mirror, views).await;
+            if let Err(error) = &result {
+                views.iter_mut().for_each(|it| it.fail(error));
+            }
+            (&*views, result.is_ok())
+        });
     }
-
-    fn errors(&self) -> Vec<String> {
-        let describe = |it: &PartitionView| Some(format!("{}: {}", it.name(), it.error.as_ref()?));
-        self.partitions.iter().filter_map(describe).collect()
-    }
-
-    fn outcome(&self) -> Outcome {
-        let differences = self.differences();
-        if let Some(first) = differences.first() {
-            let partitions = pluralize(differences.len(), "partition");
-            return Err(
-                Failure::new(format!("the copy differs from the source in {partitions}"))
-                    .why(inline(first))
-                    .fix(
-                        "if the source is right, delete the topic here; the mirror copies it again",
-                    ),
-            );
+    let mut finished = stream::iter(pending).buffer_unordered(CONCURRENT_CALLS_MAX);
+    let mut failures = 0;
+    while let Some((views, has_succeeded)) = finished.next().await {
+        meter.add(views.len(), views.iter().map(|it| it.equal_records).sum());
+        failures = if has_succeeded { 0 } else { failures + 1 };
+        if failures == CONSECUTIVE_FAILURES_MAX {
+            break;
         }
-        if let Some(first) = self.errors().first() {
-            let unchecked = self.partitions.iter().filter(|it| !it.checked).count();
-            return Err(Failure::new(format!(
-                "cannot verify {}",
-                pluralize(unchecked, "partition")
-            ))
-            .why(inline(first))
-            .fix("remove the cause, and verify those topics again with --topics"));
+    }
+    drop(finished);
+    views.into_iter().flatten().collect()
+}
+
+async fn compare(admin: &Admin, mirror: &Mirror, views: &mut [PartitionView]) -> Result<(), Error> {
+    // A broker without inventories compares only one partition per call.
+    if mirror.inventory.is_none() {
+        for view in views {
+            let result = admin.verify_mirror(&mirror.name, &view.topic, view.partition);
+            match result.await {
+                Ok(verification) => view.record_single(verification),
+                Err(error) => view.fail(&error),
+            }
         }
-        Ok(())
+        return Ok(());
     }
+    let names = views.iter();
+    let names = Vec::from_iter(names.map(|it| SourcePartition::new(&it.topic, it.partition)));
+    let results = admin.verify_mirror_partitions(&mirror.name, &names).await?;
+    for (view, result) in views.iter_mut().zip(results) {
+        view.record(result);
+    }
+    Ok(())
 }
 
-impl Printable for Report {
-    fn table(&self) -> String {
-        let row = |partitions: &[PartitionView]| {
-            let result = if partitions.iter().any(|it| it.difference_offset.is_some()) {
-                "differs"
-            } else if partitions.iter().all(|it| it.checked) {
-                "equal"
-            } else {
-                "not checked"
-            };
-            vec![
-                partitions[0].topic.clone(),
-                partitions.len().to_string(),
-                format_count(partitions.iter().map(|it| it.equal_records).sum()),
-                result.to_owned(),
-            ]
-        };
-        let topics = self.partitions.chunk_by(|a, b| a.topic == b.topic);
-        let header = ["topic", "partitions", "equal records", "result"];
-        columns(&header, &[1, 2], topics.map(row))
-            + &section("DIFFERENCES", &self.differences())
-            + &section("ERRORS", &self.errors())
+/// Reads the groups and queues that differ again, until they are copied or `deadline` has passed.
+/// An item that was copied once stays so, because a running consumer always moves on.
+async fn await_checkpoint(
+    admin: &Admin,
+    name: &str,
+    inventory: &mut MirrorInventory,
+    deadline: Instant,
+) -> Outcome {
+    let may_follow = |item: &MirrorItem| {
+        matches!(item.subject, MirrorSubject::Group | MirrorSubject::Queue)
+            && item.coverage != MirrorCoverage::Copied
+    };
+    while inventory.items.iter().any(may_follow) {
+        let mirror = admin.get_mirror_with_inventory(name).await;
+        let mirror = mirror.map_err(failed("verify", name))?;
+        let key = |item: &MirrorItem| (item.subject == MirrorSubject::Queue, item.name.clone());
+        let items = mirror.inventory.into_iter().flat_map(|it| it.items);
+        let consumers =
+            items.filter(|it| matches!(it.subject, MirrorSubject::Group | MirrorSubject::Queue));
+        let mut current = BTreeMap::from_iter(consumers.map(|it| (key(&it), it)));
+        for item in inventory.items.iter_mut().filter(|it| may_follow(it)) {
+            if let Some(newer) = current.remove(&key(item)) {
+                *item = newer;
+            }
+        }
+        if !inventory.items.iter().any(may_follow) || Instant::now() >= deadline {
+            break;
+        }
+        sleep(CHECKPOINT_POLL_INTERVAL).await;
     }
-
-    /// Lists the partitions that differ or are unchecked.
-    fn names(&self) -> Vec<String> {
-        let partitions = self.partitions.iter();
-        let failed = partitions.filter(|it| !it.checked || it.difference_offset.is_some());
-        failed.map(PartitionView::name).collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_difference_fails_with_its_partition_and_offset() {
-        let view = |partition, difference_offset| PartitionView {
-            topic: "orders".to_owned(),
-            partition,
-            checked: true,
-            difference_offset,
-            difference: "another value".to_owned(),
-            ..PartitionView::default()
-        };
-        let mut report = Report {
-            partitions: vec![view(0, None)],
-        };
-        assert!(report.outcome().is_ok());
-        report.partitions.push(view(1, Some(7)));
-        let why = report.outcome().unwrap_err().why.unwrap();
-        assert_eq!(why, "orders/1 first differs at offset 7: another value");
-        assert!(report.table().contains("differs\n"));
-        assert_eq!(report.names(), ["orders/1"]);
-    }
+    Ok(())
 }

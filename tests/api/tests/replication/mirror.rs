@@ -7,6 +7,7 @@ mod namespaces;
 mod open_transactions;
 mod promotion;
 mod requests;
+mod verification;
 
 use headwater_api_tests::cluster::has_finding;
 use headwater_api_tests::mirror::{NAME, Sources, WAIT, everything, start_source};
