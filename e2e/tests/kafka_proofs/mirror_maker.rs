@@ -1,9 +1,10 @@
-//! MirrorMaker 2 moves topics and a group from Apache Kafka to Headwater, using the configuration
-//! file shown in `docs/guides/migration.md`.
+//! MirrorMaker 2 moves topics and a group between Headwater and Apache Kafka, using the
+//! configuration file shown in `docs/guides/migration.md`.
 
 use std::path::Path;
+use std::process::Command;
 
-use headwater_e2e::{ApacheKafka, repository};
+use headwater_e2e::{ApacheKafka, kafka_clients, repository};
 
 use crate::job::{
     Job, QUICK_JVM, create_topics, java_with, kcat, lines, properties, start_kafka_tool,
@@ -43,6 +44,46 @@ const SETTINGS: [&str; 20] = [
     "segment.jitter.ms=1000",
     "segment.ms=10000",
 ];
+
+#[test]
+#[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
+fn the_way_back_to_an_empty_kafka_delivers_only_committed_records() {
+    crate::require_installed();
+    go_back(&Apache::start(), &documented_file(), "orders");
+}
+
+#[test]
+#[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
+fn the_way_back_to_the_old_kafka_keeps_its_topics() {
+    crate::require_installed();
+    let apache = Apache::start();
+    create_topics(&apache.bootstrap, "orders");
+    kcat(&apache.bootstrap, "-P -t orders", "old\n");
+    let file = documented_file().replace("replication.policy.class", "#");
+    go_back(&apache, &file, "headwater.orders");
+    assert_eq!(kcat(&apache.bootstrap, "-C -e -t orders", ""), "old\n");
+}
+
+/// Runs `file` from a new Headwater broker to Kafka, where `orders` must arrive as `topic`.
+fn go_back(apache: &Apache, file: &str, topic: &str) {
+    let headwater = Headwater::start(&[]);
+    let mut writer = Command::new(kafka_clients().join("python/bin/python"));
+    writer.arg(repository().join("e2e/clients/kafka/python/write_batches.py"));
+    writer.args([&headwater.bootstrap, "orders"]);
+    let batches = "t: a=aborted, t: abort, t: b=first, t: commit, \
+                   t: c=aborted, t: abort, t: d=last, t: commit";
+    Job::start(&mut writer, batches).finish();
+
+    let directory = tempfile::tempdir().unwrap();
+    let settings = file.replace("factor = 3", "factor = 1") + EAGER_SYNC_SETTINGS;
+    let kafka = &apache.bootstrap;
+    let mut mirror = start_mirror(directory.path(), kafka, &headwater.bootstrap, &settings);
+    let read = format!("-C -e -X allow.auto.create.topics=false -t {topic}");
+    mirror.wait_until("the last record arrives", |_| {
+        try_kcat(kafka, &read).is_some_and(|it| it.contains("last"))
+    });
+    assert_eq!(kcat(kafka, &read, ""), "first\nlast\n");
+}
 
 #[test]
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
@@ -125,15 +166,19 @@ fn topics_arrive_with_their_records_and_settings() {
     }
 }
 
-fn documented_settings() -> String {
+fn documented_file() -> String {
     let page = std::fs::read_to_string(repository().join("docs/guides/migration.md")).unwrap();
     let file = page
         .split("```")
         .filter_map(|block| block.strip_prefix("properties"))
         .find(|block| block.contains("clusters ="));
-    // The page shows a move from Headwater back to Kafka, so reverse the direction.
-    let file = file.expect("the page has the file");
-    file.replace("headwater->kafka", "kafka->headwater")
+    file.expect("the page has the file").to_owned()
+}
+
+/// The page shows a move from Headwater back to Kafka. This is the other direction.
+fn documented_settings() -> String {
+    let file = documented_file().replace("headwater->kafka", "kafka->headwater");
+    file.replace("headwater.consumer.", "kafka.consumer.")
 }
 
 fn start_mirror(directory: &Path, old: &str, new: &str, settings: &str) -> Job {
