@@ -6,6 +6,8 @@ use headwater_kafka::{ApiKey, Request, Response, messages};
 
 /// `FindCoordinator` takes several groups from this version on (Kafka 3.0).
 pub(crate) const BATCHED_LOOKUP: i16 = 4;
+/// The versions of `Metadata` that report the login's operations on the cluster (from Kafka 2.3).
+pub(crate) const CLUSTER_OPERATIONS: RangeInclusive<i16> = 8..=10;
 /// `OffsetFetch` takes several groups from this version on (Kafka 3.0).
 pub(crate) const BATCHED_OFFSETS: i16 = 8;
 /// The oldest version of `Fetch` that the client sends. A mirror must see the fillers of a
@@ -59,12 +61,13 @@ calls! {
     SaslHandshake: SaslHandshakeRequest, SaslHandshakeResponse, |_| 1..=1;
     SaslAuthenticate: SaslAuthenticateRequest, SaslAuthenticateResponse, |_| 1..=2;
     // Versions before 4 cannot turn off the automatic creation of topics.
-    Metadata: MetadataRequest, MetadataResponse.throttle_time_ms, |_| 4..=12;
+    Metadata: MetadataRequest, MetadataResponse.throttle_time_ms,
+        |it| if it.include_cluster_authorized_operations { CLUSTER_OPERATIONS } else { 4..=12 };
     // From version 13 on, a fetch names its topics by id. Stop at 12 if a topic's id is unknown.
     Fetch: FetchRequest, FetchResponse.throttle_time_ms,
         |it| FETCH_MIN..=if it.topics.iter().any(|it| it.topic_id.is_nil()) { 12 } else { 15 };
-    // From version 5 on, a new leader fails instead of returning a stale high watermark.
-    ListOffsets: ListOffsetsRequest, ListOffsetsResponse.throttle_time_ms, |_| 5..=7;
+    // Redpanda long offered only version 4. `source/stale_ends.rs` checks its responses.
+    ListOffsets: ListOffsetsRequest, ListOffsetsResponse.throttle_time_ms, |_| 4..=7;
     DescribeConfigs: DescribeConfigsRequest, DescribeConfigsResponse.throttle_time_ms, |_| 1..=4;
     DescribeAcls: DescribeAclsRequest, DescribeAclsResponse.throttle_time_ms, |_| 1..=3;
     ListGroups: ListGroupsRequest, ListGroupsResponse.throttle_time_ms, |_| 1..=5;
@@ -78,6 +81,12 @@ calls! {
     DescribeGroups: DescribeGroupsRequest, DescribeGroupsResponse.throttle_time_ms, |_| 1..=5;
     ConsumerGroupDescribe: ConsumerGroupDescribeRequest,
         ConsumerGroupDescribeResponse.throttle_time_ms, |_| 0..=1;
+    // Version 0 belongs to the early access of Kafka 4.0.
+    ShareGroupDescribe: ShareGroupDescribeRequest,
+        ShareGroupDescribeResponse.throttle_time_ms, |_| 1..=1;
+    // Version 1 adds the lag, which costs the source a lookup in each partition.
+    DescribeShareGroupOffsets: DescribeShareGroupOffsetsRequest,
+        DescribeShareGroupOffsetsResponse.throttle_time_ms, |_| 0..=0;
     DescribeLogDirs: DescribeLogDirsRequest, DescribeLogDirsResponse.throttle_time_ms, |_| 1..=4;
     DescribeProducers: DescribeProducersRequest,
         DescribeProducersResponse.throttle_time_ms, |_| 0..=0;

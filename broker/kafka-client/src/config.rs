@@ -2,6 +2,8 @@
 //! (`docs/reference/mirror-sources.md`).
 
 mod login;
+mod msk_iam;
+mod oauth;
 mod properties;
 mod tls;
 
@@ -10,7 +12,9 @@ use std::io::{self, Read as _};
 use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 
-pub use self::login::Login;
+pub use self::login::{Login, Password};
+pub use self::msk_iam::MskIam;
+pub use self::oauth::OAuth;
 use self::properties::Properties;
 pub use self::tls::Tls;
 use crate::limits::CONFIG_BYTES_MAX;
@@ -61,9 +65,15 @@ impl SourceConfig {
                 return Err(format!("set security.protocol to {protocols}"));
             }
         };
+        let bootstrap_servers = bootstrap_servers(&properties)?;
+        let login = has_login.then(|| Login::read(&properties, directory));
+        let login = login.transpose()?;
+        if matches!(login, Some(Login::MskIam(_))) && !has_tls {
+            return Err("MSK's IAM login needs TLS; set security.protocol=SASL_SSL".into());
+        }
         Ok(SourceConfig {
-            bootstrap_servers: bootstrap_servers(&properties)?,
-            login: has_login.then(|| Login::parse(&properties)).transpose()?,
+            bootstrap_servers,
+            login,
             tls: has_tls
                 .then(|| Tls::read(&properties, directory))
                 .transpose()?,
@@ -105,6 +115,11 @@ fn bootstrap_servers(properties: &Properties) -> Result<Vec<String>, String> {
         return Err("add a line bootstrap.servers=HOST:PORT".into());
     }
     Ok(servers)
+}
+
+/// Returns the host of a `host:port`.
+pub(crate) fn host(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host)
 }
 
 /// Returns `host:port` if both are valid. The result is safe to print.

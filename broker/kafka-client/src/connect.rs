@@ -1,29 +1,21 @@
 //! Opens a connection to a broker: connects with TCP and TLS, negotiates API versions, logs in with
 //! SASL, and requests the cluster's metadata.
 
-use std::time::Duration;
-
-use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use headwater_auth::{AuthError, ScramClient};
-use headwater_kafka::messages::{
-    ApiVersionsRequest, MetadataRequest, MetadataResponse, SaslAuthenticateRequest,
-    SaslHandshakeRequest,
-};
-use headwater_kafka::{ApiKey, ErrorCode};
+use headwater_kafka::ApiKey;
+use headwater_kafka::messages::{ApiVersionsRequest, MetadataRequest, MetadataResponse};
 use headwater_mirror::source::SourceError;
 use headwater_tls::Stream;
 use tokio::net::{TcpStream, lookup_host};
-use tokio::task::spawn_blocking;
-use tokio::time::{Instant, timeout};
-use uuid::Uuid;
+use tokio::time::timeout;
 
 use crate::call::FETCH_MIN;
-use crate::config::{Login, SourceConfig};
+use crate::config::SourceConfig;
 use crate::connection::Connection;
-use crate::error::{CallError, check_code, quoted};
+use crate::error::{CallError, check_code, unavailable};
 use crate::limits::{ADDRESSES_MAX, CONNECT_STAGGER, CONNECT_TIMEOUT};
+use crate::sasl::{Credentials, Presentation};
 
 /// The first two bytes of a TLS alert. A client without TLS reads them as the start of a response's
 /// length.
@@ -32,10 +24,20 @@ const TLS_ALERT_PREFIX: usize = 0x1503;
 /// Opens a connection. The returned metadata lists the brokers, but no topics.
 pub(crate) async fn connect(
     config: &SourceConfig,
+    credentials: &Credentials,
     address: &str,
 ) -> Result<(Connection, MetadataResponse), SourceError> {
-    let problem = match timeout(CONNECT_TIMEOUT, open(config, address)).await {
+    let mut presentation = None;
+    if let Some(login) = &config.login {
+        let result = credentials.present(login, address).await;
+        presentation = Some(result.map_err(SourceError::Unavailable)?);
+    }
+    let problem = match timeout(CONNECT_TIMEOUT, open(config, presentation, address)).await {
         Ok(Ok(opened)) => return Ok(opened),
+        Ok(Err(error @ CallError::Rejected(_))) => {
+            credentials.distrust();
+            error.to_string()
+        }
         Ok(Err(CallError::TooLarge { bytes, .. })) if bytes >> 16 == TLS_ALERT_PREFIX => {
             "the listener requires TLS; set security.protocol to SSL or SASL_SSL".to_owned()
         }
@@ -78,12 +80,9 @@ pub(crate) async fn first_ok<T, E>(
     }
 }
 
-fn unavailable(problem: impl ToString) -> CallError {
-    SourceError::Unavailable(problem.to_string()).into()
-}
-
 async fn open(
     config: &SourceConfig,
+    presentation: Option<Presentation<'_>>,
     address: &str,
 ) -> Result<(Connection, MetadataResponse), CallError> {
     let ips = lookup_host(address).await.map_err(unavailable)?;
@@ -106,66 +105,32 @@ async fn open(
     let versions = connection.handshake(ApiVersionsRequest::default()).await?;
     check_code(ApiKey::ApiVersions, versions.error_code)?;
     connection.versions = versions.api_keys;
-    if connection
-        .version(ApiKey::Fetch, FETCH_MIN..=i16::MAX)
-        .is_none()
-    {
-        return Err(unavailable(format!(
-            "the broker lacks version {FETCH_MIN} of Fetch; upgrade it to Kafka 2.3 or later"
-        )));
-    }
-    if let Some(login) = &config.login {
-        log_in(&mut connection, login).await?;
+    check_fetch_versions(&connection)?;
+    if let Some((login, presentation)) = config.login.as_ref().zip(presentation) {
+        let mechanism = login.mechanism();
+        presentation.log_in(&mut connection, mechanism).await?;
     }
     let metadata = connection.handshake(brokers_request()).await?;
     Ok((connection, metadata))
 }
 
-async fn log_in(connection: &mut Connection, login: &Login) -> Result<(), CallError> {
-    let name = login.mechanism();
-    let mechanism = name.into();
-    let offer = connection
-        .handshake(SaslHandshakeRequest { mechanism })
-        .await?;
-    if offer.error_code != 0 {
-        let offered: Vec<&str> = offer.mechanisms.iter().map(|it| &**it).collect();
-        return Err(unavailable(format!(
-            "the listener rejected {name} and offers [{}]; correct sasl.mechanism or security.protocol",
-            quoted(&offered.join(", "))
-        )));
+/// Names the product behind a broker whose `Fetch` is too old.
+fn check_fetch_versions(connection: &Connection) -> Result<(), CallError> {
+    let offers = |versions| connection.version(ApiKey::Fetch, versions).is_some();
+    if offers(FETCH_MIN..=i16::MAX) {
+        return Ok(());
     }
-    let Some(mechanism) = login.scram else {
-        let message = format!("\0{}\0{}", login.username, login.password);
-        return authenticate(connection, message).await.map(drop);
+    // Every Kafka before 4.0 offers version 0. Event Hubs offers 4 to 6.
+    let remedy = if offers(0..=0) {
+        "upgrade it to Kafka 2.3 or later"
+    } else if offers(4..=6) && !offers(7..=i16::MAX) {
+        "its versions are those of Azure Event Hubs, which is not supported as a source; move \
+         the topics with MirrorMaker 2"
+    } else {
+        "it is not Apache Kafka, and is not supported as a source; move the topics with \
+         MirrorMaker 2"
     };
-    let rejected = |error: AuthError| {
-        unavailable(format!("the broker's {name} message was rejected: {error}"))
-    };
-    let nonce = Uuid::new_v4().simple().to_string();
-    let client = ScramClient::new(mechanism, &login.username, &nonce);
-    let challenge = authenticate(connection, client.message()).await?;
-    let password = login.password.clone();
-    let proof = spawn_blocking(move || client.prove(&password, &challenge)).await;
-    let proof = proof.map_err(unavailable)?.map_err(rejected)?;
-    let signature = authenticate(connection, proof.message().to_owned()).await?;
-    proof.finish(&signature).map_err(rejected)
-}
-
-async fn authenticate(connection: &mut Connection, message: String) -> Result<Bytes, CallError> {
-    let start = Instant::now();
-    let auth_bytes = message.into();
-    let response = connection
-        .handshake(SaslAuthenticateRequest { auth_bytes })
-        .await?;
-    // The broker's own message is dropped, because it could repeat the credentials.
-    if response.error_code == i16::from(ErrorCode::SaslAuthenticationFailed) {
-        return Err(unavailable(
-            "the login failed; check the user name, the password and sasl.mechanism",
-        ));
-    }
-    check_code(ApiKey::SaslAuthenticate, response.error_code)?;
-    if let Ok(lifetime_ms @ 1..) = u64::try_from(response.session_lifetime_ms) {
-        connection.expiry = start.checked_add(Duration::from_millis(lifetime_ms / 5 * 4));
-    }
-    Ok(response.auth_bytes)
+    Err(unavailable(format!(
+        "the broker lacks version {FETCH_MIN} of Fetch; {remedy}"
+    )))
 }

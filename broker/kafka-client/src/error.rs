@@ -20,8 +20,15 @@ pub(crate) enum CallError {
     Timeout,
     #[error("a response of {bytes} bytes is larger than the {max} allowed")]
     TooLarge { bytes: usize, max: usize },
+    /// Holds the remedy, which depends on the mechanism.
+    #[error("the login failed; {0}")]
+    Rejected(&'static str),
     #[error(transparent)]
     Source(#[from] SourceError),
+}
+
+pub(crate) fn unavailable(problem: impl ToString) -> CallError {
+    SourceError::Unavailable(problem.to_string()).into()
 }
 
 impl CallError {

@@ -14,11 +14,13 @@ mod error;
 mod group_ids;
 mod limits;
 mod pool;
+mod sasl;
 mod source;
 #[cfg(test)]
 mod tests;
 
-pub use config::{ConfigError, Login, SourceConfig, Tls};
+pub use config::{ConfigError, Login, MskIam, OAuth, Password, SourceConfig, Tls};
 pub use connection::Reserve;
+pub use sasl::{AwsCredentials, CredentialProvider, TokenRequest, TokenResponse};
 pub use source::inspect::{Inspector, Quota};
 pub use source::{GroupKind, KafkaSource};

@@ -18,6 +18,18 @@ pub(crate) const THROTTLE_MAX: Duration = Duration::from_secs(60);
 /// controller would otherwise serve stale metadata forever.
 pub(crate) const BOOTSTRAP_CONNECTION_AGE_MAX: Duration = Duration::from_secs(60);
 
+/// Time limit for obtaining a token or AWS credentials.
+pub(crate) const CREDENTIALS_TIMEOUT: Duration = Duration::from_secs(15);
+/// After a failure, credentials are requested again no sooner than this. A mirror retries on many
+/// connections, and issuers limit their request rate.
+pub(crate) const CREDENTIALS_RETRY: Duration = Duration::from_secs(2);
+/// Credentials that name no expiry are obtained again after this long.
+pub(crate) const CREDENTIALS_AGE_DEFAULT: Duration = Duration::from_secs(60);
+/// All others are obtained again after half of their lifetime, or after this long.
+pub(crate) const CREDENTIALS_AGE_MAX: Duration = Duration::from_secs(3_600);
+/// Maximum size of a token endpoint's response. Tokens with many group claims reach tens of KiB.
+pub(crate) const TOKEN_RESPONSE_BYTES_MAX: usize = 256 << 10;
+
 /// Maximum size of a properties file. It leaves room for PEM text in the values.
 pub(crate) const CONFIG_BYTES_MAX: u64 = 1 << 20;
 /// Maximum number of addresses that one connection attempt tries.

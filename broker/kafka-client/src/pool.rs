@@ -23,6 +23,7 @@ use crate::limits::{
     BOOTSTRAP_CONNECTION_AGE_MAX, BROKERS_MAX, CONNECT_TIMEOUT, IDLE_CONNECTIONS_MAX,
     RESPONSE_BYTES_MAX,
 };
+use crate::sasl::Credentials;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Target {
@@ -37,6 +38,7 @@ pub(crate) enum Target {
 pub(crate) struct Pool {
     file: PathBuf,
     pinned_cluster_id: Option<String>,
+    pub(crate) credentials: Credentials,
     state: Mutex<State>,
 }
 
@@ -57,6 +59,7 @@ impl Pool {
         Pool {
             file,
             pinned_cluster_id,
+            credentials: Credentials::default(),
             state: Mutex::default(),
         }
     }
@@ -213,7 +216,7 @@ impl Pool {
         address: &str,
     ) -> Result<Connection, SourceError> {
         // Boxed, because the handshakes would enlarge the future of every call.
-        let (connection, metadata) = Box::pin(connect(config, address)).await?;
+        let (connection, metadata) = Box::pin(connect(config, &self.credentials, address)).await?;
         self.check_cluster_id(&metadata)
             .and_then(|()| self.update_brokers(&metadata))
             .map_err(|error| Unavailable(format!("{address}: {error}")))?;

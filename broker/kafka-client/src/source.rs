@@ -4,17 +4,21 @@ mod acls;
 mod coordinators;
 mod fetch;
 mod group_offsets;
+mod group_visibility;
 mod groups;
 pub(crate) mod inspect;
+mod queues;
+mod stale_ends;
 mod topics;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use headwater_mirror::source::{
     FetchRequest, FetchResponse, NodeId, Position, Source, SourceAcl, SourceError, SourceMetadata,
-    SourceOffset, SourcePartition, SourceSetting,
+    SourceOffset, SourcePartition, SourceQueue, SourceSetting,
 };
 use headwater_record::Offset;
 
@@ -22,6 +26,7 @@ pub use self::groups::GroupKind;
 use self::inspect::Inspector;
 use crate::connection::Reserve;
 use crate::pool::Pool;
+use crate::sasl::CredentialProvider;
 
 /// A Kafka or Headwater cluster. It connects on demand, and needs a Tokio runtime.
 pub struct KafkaSource {
@@ -38,6 +43,12 @@ impl KafkaSource {
     pub fn new(file: PathBuf, cluster_id: Option<String>, reserve: Reserve) -> KafkaSource {
         let pool = Pool::new(file, cluster_id);
         KafkaSource { pool, reserve }
+    }
+
+    /// Without a provider, OAuth and the process's AWS identity fail with a remedy.
+    pub fn with_provider(mut self, provider: Option<Arc<dyn CredentialProvider>>) -> KafkaSource {
+        self.pool.credentials.provider = provider;
+        self
     }
 
     pub fn inspect(&self) -> Inspector<'_> {
@@ -65,7 +76,10 @@ impl Source for KafkaSource {
         partitions: &[SourcePartition],
         position: Position,
     ) -> Result<Vec<Result<Offset, SourceError>>, SourceError> {
-        topics::list_offsets(&self.pool, leader, partitions, position).await
+        let KafkaSource { pool, reserve } = self;
+        let mut listed = topics::list_offsets(pool, leader, partitions, position).await?;
+        stale_ends::correct(pool, reserve, leader, partitions, position, &mut listed).await?;
+        Ok(listed)
     }
 
     async fn topic_settings(
@@ -77,8 +91,12 @@ impl Source for KafkaSource {
 
     async fn groups(&self) -> Result<Vec<String>, SourceError> {
         let mut groups = groups::list(&self.pool).await?;
-        groups.retain(|_, kind| matches!(kind, GroupKind::Consumer | GroupKind::Streams));
+        groups.retain(|_, kind| *kind != GroupKind::Share);
         Ok(groups.into_keys().collect())
+    }
+
+    async fn check_group_visibility(&self) -> Result<(), SourceError> {
+        group_visibility::check(&self.pool).await
     }
 
     async fn group_offsets(
@@ -94,6 +112,19 @@ impl Source for KafkaSource {
         groups: &[String],
     ) -> Result<Vec<Option<BTreeSet<String>>>, SourceError> {
         groups::topics(&self.pool, groups).await
+    }
+
+    async fn queue_ids(&self) -> Result<Vec<String>, SourceError> {
+        let mut groups = groups::list(&self.pool).await?;
+        groups.retain(|_, kind| *kind == GroupKind::Share);
+        Ok(groups.into_keys().collect())
+    }
+
+    async fn queues(
+        &self,
+        ids: &[String],
+    ) -> Result<Vec<Result<SourceQueue, SourceError>>, SourceError> {
+        queues::describe(&self.pool, ids).await
     }
 
     async fn acls(&self) -> Result<Vec<SourceAcl>, SourceError> {

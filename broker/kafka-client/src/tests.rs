@@ -4,6 +4,7 @@ mod calls;
 mod cluster;
 mod config;
 mod faults;
+mod managed;
 mod responses;
 mod security;
 

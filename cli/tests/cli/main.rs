@@ -7,6 +7,7 @@ mod documents;
 mod golden;
 mod input;
 mod kubernetes;
+mod managed_sources;
 mod program_names;
 mod report;
 mod schemas;

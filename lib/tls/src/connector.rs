@@ -1,23 +1,18 @@
 //! The client side of a connection with TLS.
 
 use std::path::Path;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
+use rustls::ClientConfig;
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::ServerName;
 use rustls::sign::SingleCertAndKey;
-use rustls::{ClientConfig, RootCertStore};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
+use crate::roots::PUBLIC_ROOTS;
 use crate::{ALPN_HTTP2, Pem, TlsError, provider};
-
-static SYSTEM_ROOTS: LazyLock<Arc<RootCertStore>> = LazyLock::new(|| {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    Arc::new(roots)
-});
 
 /// A connection with or without TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -33,14 +28,15 @@ pub struct Connector {
 }
 
 impl Connector {
-    /// Trusts every certificate in `ca_file`, or else the operating system's roots. Blocking.
+    /// Trusts every certificate in `ca_file`, or else the operating system's roots, or else
+    /// Mozilla's. Blocking.
     pub fn new(ca_file: Option<&Path>) -> Result<Connector, TlsError> {
         Connector::from_pem(ca_file.map(Pem::read).transpose()?.as_ref(), None)
     }
 
     /// Like `new`. `client` is a certificate chain and its key, for servers that request one.
     pub fn from_pem(ca: Option<&Pem>, client: Option<&(Pem, Pem)>) -> Result<Connector, TlsError> {
-        let roots = ca.map_or_else(|| Ok(SYSTEM_ROOTS.clone()), Pem::roots)?;
+        let roots = ca.map_or_else(|| Ok(PUBLIC_ROOTS.clone()), Pem::roots)?;
         let verifier = WebPkiServerVerifier::builder_with_provider(roots, provider())
             .build()
             .map_err(|_| TlsError::NoRoots)?;

@@ -9,6 +9,7 @@ mod error;
 #[cfg(feature = "server")]
 mod generate;
 mod pem;
+mod roots;
 #[cfg(feature = "server")]
 mod subject;
 #[cfg(test)]
@@ -23,6 +24,7 @@ pub use error::TlsError;
 #[cfg(feature = "server")]
 pub use generate::{Authority, CertificateAndKey};
 pub use pem::{Pem, fingerprint};
+pub use roots::MOZILLA_ROOTS;
 
 /// The ALPN id of HTTP/2, which gRPC clients insist on.
 pub const ALPN_HTTP2: &[u8] = b"h2";

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_crds::{Mirror, PasswordSecret, Readiness, Reason, SourceTls};
+use headwater_crds::{
+    Mirror, PasswordSecret, Readiness, Reason, SourceMskIam, SourceOAuth, SourceTls,
+};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, ResourceExt as _};
 
@@ -12,6 +14,9 @@ use crate::secrets::{self, escape_property, parse_password};
 /// Maximum size of a PEM file. A bundle of all public CAs fits. All sources of a Cluster share one
 /// Secret, which holds at most 1 MiB.
 const PEM_BYTES_MAX: usize = 256 << 10;
+
+/// AWS names no limit for a session token. It is usually below 4 KiB.
+const SESSION_TOKEN_BYTES_MAX: usize = 16 << 10;
 
 /// Texts by file name.
 pub(super) type Files = BTreeMap<String, String>;
@@ -29,11 +34,12 @@ pub(super) async fn render(context: &Context, mirror: &Mirror) -> Result<Files, 
     );
     let name = mirror.name_any();
     let source = &mirror.spec.source;
-    let protocol = match (&source.sasl, &source.tls) {
-        (None, None) => "PLAINTEXT",
-        (None, Some(_)) => "SSL",
-        (Some(_), None) => "SASL_PLAINTEXT",
-        (Some(_), Some(_)) => "SASL_SSL",
+    let has_login = source.sasl.is_some() || source.oauth.is_some() || source.msk_iam.is_some();
+    let protocol = match (has_login, &source.tls) {
+        (false, None) => "PLAINTEXT",
+        (false, Some(_)) => "SSL",
+        (true, None) => "SASL_PLAINTEXT",
+        (true, Some(_)) => "SASL_SSL",
     };
     let mut properties = property("bootstrap.servers", &source.bootstrap_servers.join(","));
     properties += &property("security.protocol", protocol);
@@ -43,13 +49,28 @@ pub(super) async fn render(context: &Context, mirror: &Mirror) -> Result<Files, 
         properties += &property("sasl.username", &sasl.username);
         properties += &property("sasl.password", &password);
     }
-    let mut files = Files::new();
-    if let Some(tls) = &source.tls {
-        for file in pem_files(&api, tls).await? {
-            let file_name = format!("{name}.{}", file.suffix);
-            properties += &property(file.property, &file_name);
-            files.insert(file_name, file.text);
+    let mut pems = Vec::new();
+    if let Some(oauth) = &source.oauth {
+        properties += &oauth_properties(&api, oauth).await?;
+        if let Some(name) = &oauth.ca_secret {
+            pems.push(PemFile {
+                property: "https.ca.location",
+                suffix: "issuer.crt",
+                text: ca(&api, name).await?,
+            });
         }
+    }
+    if let Some(iam) = &source.msk_iam {
+        properties += &iam_properties(&api, iam).await?;
+    }
+    if let Some(tls) = &source.tls {
+        pems.extend(pem_files(&api, tls).await?);
+    }
+    let mut files = Files::new();
+    for file in pems {
+        let file_name = format!("{name}.{}", file.suffix);
+        properties += &property(file.property, &file_name);
+        files.insert(file_name, file.text);
     }
     files.insert(format!("{name}.properties"), properties);
     Ok(files)
@@ -77,21 +98,73 @@ async fn password(
     parse_key(&secret, name, key, Reason::PasswordMissing, parse_password)
 }
 
+async fn oauth_properties(api: &Api<Secret>, oauth: &SourceOAuth) -> Result<String, Readiness> {
+    let secret = password(api, &oauth.client_secret).await?;
+    let mut text = property("sasl.mechanism", "OAUTHBEARER");
+    text += &property("sasl.oauthbearer.token.endpoint.url", &oauth.token_url);
+    text += &property("sasl.oauthbearer.client.id", &oauth.client_id);
+    text += &property("sasl.oauthbearer.client.secret", &secret);
+    if let Some(scope) = &oauth.scope {
+        text += &property("sasl.oauthbearer.scope", scope);
+    }
+    if !oauth.extensions.is_empty() {
+        let pairs = oauth.extensions.iter();
+        let pairs = Vec::from_iter(pairs.map(|(name, value)| format!("{name}={value}")));
+        text += &property("sasl.oauthbearer.extensions", &pairs.join(","));
+    }
+    Ok(text)
+}
+
+/// Never writes `sasl.aws.trusted.hosts`. A Mirror's author could otherwise direct the brokers' own
+/// identity to any host.
+async fn iam_properties(api: &Api<Secret>, iam: &SourceMskIam) -> Result<String, Readiness> {
+    let mut text = property("sasl.mechanism", "AWS_MSK_IAM");
+    if let Some(region) = &iam.region {
+        text += &property("sasl.aws.region", region);
+    }
+    let Some(name) = &iam.credentials_secret else {
+        return Ok(text);
+    };
+    let secret = get(api, name).await?;
+    let read = |key, parse| parse_key(&secret, name, key, Reason::PasswordMissing, parse);
+    let id = read("access_key_id", parse_password)?;
+    let key = read("secret_access_key", parse_password)?;
+    text += &property("sasl.aws.access.key.id", &id);
+    text += &property("sasl.aws.secret.access.key", &key);
+    if secrets::bytes(&secret, "session_token").is_some() {
+        let token = read("session_token", parse_session_token)?;
+        text += &property("sasl.aws.security.token", &token);
+    }
+    Ok(text)
+}
+
+fn parse_session_token(bytes: &[u8]) -> Result<String, String> {
+    match str::from_utf8(bytes) {
+        Ok(text) if text.len() <= SESSION_TOKEN_BYTES_MAX => Ok(text.trim().to_owned()),
+        _ => Err(format!(
+            "must be text of at most {SESSION_TOKEN_BYTES_MAX} bytes"
+        )),
+    }
+}
+
+async fn ca(api: &Api<Secret>, name: &str) -> Result<String, Readiness> {
+    let secret = get(api, name).await?;
+    parse_key(
+        &secret,
+        name,
+        "ca.crt",
+        Reason::CertificateUnusable,
+        parse_pem,
+    )
+}
+
 async fn pem_files(api: &Api<Secret>, tls: &SourceTls) -> Result<Vec<PemFile>, Readiness> {
     let mut files = Vec::new();
     if let Some(name) = &tls.ca_secret {
-        let secret = get(api, name).await?;
-        let text = parse_key(
-            &secret,
-            name,
-            "ca.crt",
-            Reason::CertificateUnusable,
-            parse_pem,
-        )?;
         files.push(PemFile {
             property: "ssl.ca.location",
             suffix: "ca.crt",
-            text,
+            text: ca(api, name).await?,
         });
     }
     if let Some(name) = &tls.certificate_secret {

@@ -107,9 +107,7 @@ ssl.key.location=old.tls.key
 #[tokio::test]
 async fn oauth_and_iam_logins_name_no_other_file_or_host() {
     let mut world = World::new();
-    let source = |name: &str, login: Value| {
-        json!({"source": {"bootstrapServers": ["a:1"], "tls": {}, name: login}})
-    };
+    let source = |name: &str, login: Value| json!({"source": {"bootstrapServers": ["a:1"], "tls": {}, name: login}});
     let head = "bootstrap.servers=a:1\nsecurity.protocol=SASL_SSL\nsasl.mechanism=";
     let oauth = json!({
         "tokenUrl": "https://issuer.test/token", "clientId": "a\nb=c", "caSecret": "ca",
@@ -130,7 +128,10 @@ https.ca.location=old.issuer.crt
 
     let keys = source("mskIam", json!({"credentialsSecret": "login"}));
     assert_eq!(world.apply("old", keys.clone()).await, "PasswordMissing");
-    world.put_secret("login", &[("access_key_id", "id"), ("secret_access_key", "key")]);
+    world.put_secret(
+        "login",
+        &[("access_key_id", "id"), ("secret_access_key", "key")],
+    );
     world.apply("old", keys).await;
     let expected = "AWS_MSK_IAM\nsasl.aws.access.key.id=id\nsasl.aws.secret.access.key=key\n";
     assert_eq!(world.files()["old.properties"], format!("{head}{expected}"));

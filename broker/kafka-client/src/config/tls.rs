@@ -36,8 +36,7 @@ const KEY: Keys = Keys {
 /// The TLS settings of a source.
 pub struct Tls {
     pub(crate) connector: Connector,
-    /// Whether the file configures a CA. If not, the operating system's root certificates are
-    /// trusted.
+    /// Whether the file configures a CA. If not, the public CAs are trusted.
     pub has_ca: bool,
     pub has_client_certificate: bool,
 }
@@ -88,6 +87,20 @@ impl Keys {
         }
         read_file(&key, &directory.join(path)).map(Some)
     }
+}
+
+/// Reads the CAs of an OAuth token endpoint.
+pub(super) fn read_endpoint_ca(
+    properties: &Properties,
+    directory: &Path,
+) -> Result<Option<Pem>, String> {
+    const KEY: &str = "https.ca.location";
+    let path = properties.get(KEY).map(|it| directory.join(it));
+    let pem = path.map(|it| read_file(KEY, &it)).transpose()?;
+    if let Some(pem) = &pem {
+        pem.fingerprints().map_err(|it| format!("{KEY}: {it}"))?;
+    }
+    Ok(pem)
 }
 
 /// The error quotes the path only if the file exists. A user may have pasted a private key in place

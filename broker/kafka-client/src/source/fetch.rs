@@ -24,7 +24,8 @@ pub(super) async fn fetch(
     leader: NodeId,
     request: FetchRequest,
 ) -> Result<FetchResponse, SourceError> {
-    if let Some(response) = try_fetch(pool, reserve, leader, &request).await? {
+    let target = Target::Fetch(leader);
+    if let Some(response) = try_fetch(pool, reserve, target, &request).await? {
         return Ok(response);
     }
     // The response was too large to be read. Bisect the request to find the partition that is
@@ -38,7 +39,7 @@ pub(super) async fn fetch(
             wait_ms_max: 0,
             ..request
         };
-        match try_fetch(pool, reserve, leader, &probe).await? {
+        match try_fetch(pool, reserve, target, &probe).await? {
             Some(_) => suspects.start += count,
             None if count > 1 => suspects.end = suspects.start + count,
             None => return Ok(oversized(&request, suspects.start)),
@@ -62,13 +63,12 @@ fn oversized(request: &FetchRequest, position: usize) -> FetchResponse {
 }
 
 /// Returns `None` if the response is too large.
-async fn try_fetch(
+pub(super) async fn try_fetch(
     pool: &Pool,
     reserve: &Reserve,
-    leader: NodeId,
+    target: Target,
     request: &FetchRequest,
 ) -> Result<Option<FetchResponse>, SourceError> {
-    let target = Target::Fetch(leader);
     let encoded = to_wire(request);
     // A response also lists aborted transactions, which `max_bytes` does not count. An entry of
     // that list takes 17 bytes, and stands for a batch of at least 68 bytes. So accept a response

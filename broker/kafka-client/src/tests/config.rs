@@ -5,7 +5,7 @@ use std::path::Path;
 use proptest::prelude::*;
 
 use super::assert_fails;
-use crate::SourceConfig;
+use crate::{Login, SourceConfig};
 
 const BASE: &str = "bootstrap.servers=a:1\nsecurity.protocol=sasl_plaintext \n\
                     sasl.mechanism=PLAIN\nsasl.username=u\n";
@@ -31,7 +31,10 @@ fn values_follow_the_syntax_of_java() {
         ),
         (b"sasl.jaas.config=B required \\\n password='a\"b';", "a\"b"),
     ] {
-        assert_eq!(parse(lines).unwrap().login.unwrap().password, password);
+        let Some(Login::Password(login)) = parse(lines).unwrap().login else {
+            panic!("another login");
+        };
+        assert_eq!(login.password, password);
     }
     let text = "\u{feff}bootstrap.servers = SSL://a:1, [::1]:2,\r\n";
     let config = SourceConfig::parse(text.as_bytes(), Path::new("")).unwrap();
@@ -53,7 +56,8 @@ fn errors_have_a_remedy_and_no_secret() {
             "set sasl.mechanism",
         ),
         ("sasl.mechanism=GSSAPI", "Kerberos is not supported; use"),
-        ("sasl.mechanism=OAUTHBEARER", "OAuth is not supported; use"),
+        ("sasl.mechanism=OAUTHBEARER", "token.endpoint.url"),
+        ("sasl.mechanism=AWS_MSK_IAM", "needs TLS"),
         (r"sasl.password=hunter2\user", "line 5"),
         ("sasl.jaas.config=B required password=\"hunter2", "the form"),
         ("sasl.jaas.config=B required tokenauth=true;", "SCRAM user"),

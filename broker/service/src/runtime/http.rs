@@ -22,7 +22,7 @@ pub fn client(roots: Option<Vec<Certificate>>) -> reqwest::Result<Client> {
 }
 
 fn mozilla_roots() -> impl Iterator<Item = Certificate> {
-    webpki_root_certs::TLS_SERVER_ROOT_CERTS
+    headwater_tls::MOZILLA_ROOTS
         .iter()
         .filter_map(|der| Certificate::from_der(der).ok())
 }

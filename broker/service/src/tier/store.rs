@@ -24,6 +24,8 @@ mod reloading;
 mod tests;
 mod url;
 
+#[cfg(feature = "clouds")]
+pub(crate) use clouds::aws_identity;
 pub use headwater_tier::store::with_remedy;
 pub use metrics::StoreMetrics;
 pub use probe::{probe, probe_multipart};

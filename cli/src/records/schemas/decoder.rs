@@ -73,7 +73,7 @@ fn http_client() -> reqwest::Result<Client> {
             .user_agent(concat!("headwater/", env!("CARGO_PKG_VERSION")))
     };
     builder().build().or_else(|_| {
-        let roots = webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter();
+        let roots = headwater_tls::MOZILLA_ROOTS.iter();
         let roots = roots.filter_map(|der| Certificate::from_der(der).ok());
         builder().tls_certs_only(roots).build()
     })

@@ -8,7 +8,7 @@ use super::{Broker, Shell};
 /// CLI reaches them through two contexts, which are also named `primary` and `standby`.
 pub struct Pair {
     pub primary: Broker,
-    _standby: Broker,
+    pub standby: Broker,
     /// A shell in which the CLI connects to the standby by default.
     pub sh: Shell,
 }
@@ -48,7 +48,7 @@ impl Pair {
         }
         Pair {
             primary,
-            _standby: standby,
+            standby,
             sh,
         }
     }

@@ -6,9 +6,11 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::{self, BoxFuture};
 use headwater_boxed::boxed;
-use headwater_core::group::{CommitMirrored, MirroredOffset, Request};
+use headwater_core::group::{CommitMirrored, GroupSummary, MirroredOffset, Request, Response};
 use headwater_core::ids::{BrokerId, Revision, TopicId};
 use headwater_core::metadata::{Applied, Command, Image, Mirror, MirrorChange, Rejected};
+use headwater_core::names::GroupKey;
+use headwater_core::reason::Reason;
 use headwater_core::replica::{Append, Rejection};
 use headwater_kafka_client::KafkaSource;
 use headwater_log::{Now, PartitionKey};
@@ -97,6 +99,10 @@ impl Host for MirrorHost<'_> {
         self.0.image()
     }
 
+    fn has_tier(&self) -> bool {
+        self.0.tier.is_some()
+    }
+
     fn new_topic_id(&self) -> TopicId {
         TopicId(Uuid::new_v4())
     }
@@ -118,6 +124,9 @@ impl Host for MirrorHost<'_> {
                         .iter()
                         .map(|it| format!("{it} (by {owner})")),
                 );
+            }
+            Command::AlterGroupSettings(alter) => {
+                audited.push(format!("AlterGroupSettings {}", alter.group));
             }
             _ => {}
         }
@@ -143,11 +152,8 @@ impl Host for MirrorHost<'_> {
             let budget = budget.clone();
             async move { Arc::new(budget.take(bytes).await) as Memory }.boxed()
         };
-        Arc::new(KafkaSource::new(
-            file,
-            mirror.source_cluster.clone(),
-            Arc::new(reserve),
-        ))
+        let source = KafkaSource::new(file, mirror.source_cluster.clone(), Arc::new(reserve));
+        Arc::new(source.with_provider(crate::runtime::credential_provider()))
     }
 
     fn leader_state(&self, key: PartitionKey) -> Option<LeaderState> {
@@ -250,6 +256,22 @@ impl Host for MirrorHost<'_> {
         reports
     }
 
+    async fn local_groups(&self) -> Result<Vec<GroupSummary>, MirrorError> {
+        let principal = Principal::local();
+        let groups = self.0.list_groups(&principal, None, None, usize::MAX);
+        Ok(with_timeout("a group coordinator", groups).await??)
+    }
+
+    async fn call_group(
+        &self,
+        group: &GroupKey,
+        request: Request,
+    ) -> Result<Response, MirrorError> {
+        let principal = Principal::local();
+        let response = self.0.group_request(&principal, group, request);
+        Ok(with_timeout("the group's coordinator", response).await??)
+    }
+
     async fn commit_offsets(
         &self,
         group: &str,
@@ -262,12 +284,29 @@ impl Host for MirrorHost<'_> {
         let Ok(group) = self.0.kafka_group_key(namespace, name) else {
             return Ok(vec![false; offsets.len()]);
         };
-        let principal = Principal::local();
         let offsets = offsets.to_vec();
         let request = Request::CommitMirrored(CommitMirrored { serial, offsets });
-        let response = self.0.group_request(&principal, &group, request);
-        let response = with_timeout("the group's coordinator", response).await??;
+        let response = self.call_group(&group, request).await?;
         Ok(CommitMirrored::accepted(response).map_err(BrokerError::from)?)
+    }
+
+    async fn call_queue(
+        &self,
+        key: &GroupKey,
+        request: Request,
+    ) -> Result<Option<Response>, MirrorError> {
+        let principal = Principal::local();
+        let response = self.0.group_request(&principal, key, request);
+        match with_timeout("the queue's coordinator", response).await? {
+            Err(error) if error.reason() == Reason::GroupNotFound => Ok(None),
+            response => Ok(Some(response?)),
+        }
+    }
+
+    async fn queue_keys(&self) -> Result<Vec<GroupKey>, MirrorError> {
+        with_timeout("a queue's coordinator", self.0.all_queue_keys())
+            .await?
+            .map_err(Into::into)
     }
 }
 
@@ -278,6 +317,10 @@ impl MirrorHost<'_> {
         let image = self.0.image();
         let (name, added) = match change {
             MirrorChange::CreateTopic { topic, .. } => (&topic.name, topic.partition_count),
+            MirrorChange::ReplaceTopic(replace) => match image.topic_by_id(replace.id) {
+                Some(topic) => (&topic.name, replace.replacement.shared_ends.len() as u32),
+                None => return Ok(()),
+            },
             MirrorChange::UpdateTopic(update) => {
                 match image.topic_by_id(update.id).zip(update.partition_count) {
                     Some((topic, count)) if count as usize > topic.partitions.len() => {

@@ -14,6 +14,7 @@ use opendal_http_transport_reqwest::ReqwestTransport;
 
 pub(super) use self::billing::read_billing;
 pub(super) use self::checksum::observe_checksum;
+pub(crate) use self::sources::aws_identity;
 use super::credentials::Credentials;
 use super::url::StoreUrl;
 

@@ -17,7 +17,7 @@ const GOOGLE_SCOPE: &str = "https://www.googleapis.com/auth/devstorage.read_writ
 /// returned and later providers are not tried. Falling back would make the broker use another
 /// identity for hours, until those credentials expire.
 #[derive(Debug)]
-pub(super) struct Sources<C>(Vec<Source<C>>);
+pub(crate) struct Sources<C>(Vec<Source<C>>);
 
 type Source<C> = Box<dyn ProvideCredentialDyn<Credential = C>>;
 
@@ -80,23 +80,28 @@ impl<P: ProvideCredential> ProvideCredential for MachineRole<P> {
     }
 }
 
+/// Returns the providers of this process's own AWS credentials.
+pub(crate) fn aws_identity() -> Sources<aws::Credential> {
+    let pod_identity_vars = &[
+        "AWS_WEB_IDENTITY_TOKEN_FILE",
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+    ];
+    Sources(vec![
+        Box::new(aws::EnvCredentialProvider::new()),
+        Box::new(aws::ProfileCredentialProvider::default()),
+        Box::new(aws::SSOCredentialProvider::default()),
+        Box::new(aws::AssumeRoleWithWebIdentityCredentialProvider::default()),
+        Box::new(aws::ProcessCredentialProvider::default()),
+        Box::new(aws::ECSCredentialProvider::default()),
+        machine_role(aws::IMDSv2CredentialProvider::default(), pod_identity_vars),
+    ])
+}
+
 /// Returns the credential providers for S3.
 pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Credential>> {
     let Some(files) = files else {
-        let pod_identity_vars = &[
-            "AWS_WEB_IDENTITY_TOKEN_FILE",
-            "AWS_CONTAINER_CREDENTIALS_FULL_URI",
-            "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
-        ];
-        return Ok(Sources(vec![
-            Box::new(aws::EnvCredentialProvider::new()),
-            Box::new(aws::ProfileCredentialProvider::default()),
-            Box::new(aws::SSOCredentialProvider::default()),
-            Box::new(aws::AssumeRoleWithWebIdentityCredentialProvider::default()),
-            Box::new(aws::ProcessCredentialProvider::default()),
-            Box::new(aws::ECSCredentialProvider::default()),
-            machine_role(aws::IMDSv2CredentialProvider::default(), pod_identity_vars),
-        ]));
+        return Ok(aws_identity());
     };
     let (id, secret) = (files.get("access_key_id")?, files.get("secret_access_key")?);
     let mut provider = aws::StaticCredentialProvider::new(id, secret);
