@@ -4,9 +4,22 @@
 //! Each connection decides whether to translate, because a source's brokers may differ during an
 //! upgrade.
 
-use headwater_kafka::{Request, Response, Str};
+use headwater_kafka::{ApiKey, Request, Response, Str};
 use headwater_mirror::group_id;
 use headwater_mirror::source::SourceError;
+
+/// The resource type of a group in `DescribeConfigs`.
+pub(crate) const GROUP_RESOURCE: i8 = 32;
+
+/// Returns the version of a broker's confirmation from which this API has qualified ids.
+pub(crate) fn confirmation_version(api: ApiKey) -> i16 {
+    match api {
+        ApiKey::ShareGroupDescribe
+        | ApiKey::DescribeShareGroupOffsets
+        | ApiKey::DescribeConfigs => group_id::QUEUES_VERSION,
+        _ => 0,
+    }
+}
 
 /// Turns a request's group ids into plain ones. Fails for a group outside the default namespace,
 /// because the broker would wrongly report it as empty.
@@ -23,6 +36,17 @@ pub(crate) fn unqualify(request: &mut Request) -> Result<(), SourceError> {
         }
         Request::DescribeGroups(it) => it.groups.iter_mut().collect(),
         Request::ConsumerGroupDescribe(it) => it.group_ids.iter_mut().collect(),
+        Request::ShareGroupDescribe(it) => it.group_ids.iter_mut().collect(),
+        Request::DescribeShareGroupOffsets(it) => {
+            it.groups.iter_mut().map(|it| &mut it.group_id).collect()
+        }
+        Request::DescribeConfigs(it) => {
+            let groups = it
+                .resources
+                .iter_mut()
+                .filter(|it| it.resource_type == GROUP_RESOURCE);
+            groups.map(|it| &mut it.resource_name).collect()
+        }
         _ => return Ok(()),
     };
     for id in ids {
@@ -45,6 +69,19 @@ pub(crate) fn qualify(response: &mut Response) {
         Response::DescribeGroups(it) => it.groups.iter_mut().map(|it| &mut it.group_id).collect(),
         Response::ConsumerGroupDescribe(it) => {
             it.groups.iter_mut().map(|it| &mut it.group_id).collect()
+        }
+        Response::ShareGroupDescribe(it) => {
+            it.groups.iter_mut().map(|it| &mut it.group_id).collect()
+        }
+        Response::DescribeShareGroupOffsets(it) => {
+            it.groups.iter_mut().map(|it| &mut it.group_id).collect()
+        }
+        Response::DescribeConfigs(it) => {
+            let groups = it
+                .results
+                .iter_mut()
+                .filter(|it| it.resource_type == GROUP_RESOURCE);
+            groups.map(|it| &mut it.resource_name).collect()
         }
         _ => return,
     };

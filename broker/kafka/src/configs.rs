@@ -140,7 +140,8 @@ fn entries(
         ConfigResource::Topic => {
             let image = caller.broker.image();
             let topic = names::topic(caller, &image, Action::DescribeConfigs, name)?;
-            topic_configs(caller, topic).collect()
+            let namespace = topic::namespace_for_mirror(caller, topic);
+            topic_configs(caller, topic).chain(namespace).collect()
         }
         ConfigResource::Broker => broker::broker_configs(caller),
         ConfigResource::Group => group::group_configs(caller, name)?,

@@ -37,6 +37,12 @@ impl Caller {
         self.broker.kafka_group_key(namespace, name)
     }
 
+    /// Like [`Caller::group_to_read`], for the APIs in which Kafka rejects an empty id.
+    pub(super) fn non_empty_group_to_read(&self, id: &str) -> Result<GroupKey, BrokerError> {
+        let (namespace, name) = self.split_group_id(id);
+        self.broker.group_key(namespace, name)
+    }
+
     /// Returns the namespace, which is empty for the default one, and the name.
     pub(super) fn split_group_id<'a>(&self, id: &'a str) -> (&'a str, &'a str) {
         match self.software {

@@ -76,7 +76,11 @@ fn is_missing_queue(error: &BrokerError) -> bool {
 
 fn authorized_group(caller: &Caller, action: Action, id: &str) -> Result<GroupKey, Failure> {
     let to_failure = |error| group_failure(caller, &error);
-    let group = caller.non_empty_group(id).map_err(to_failure)?;
+    let group = match action {
+        Action::Describe => caller.non_empty_group_to_read(id),
+        _ => caller.non_empty_group(id),
+    };
+    let group = group.map_err(to_failure)?;
     let allowed = caller
         .broker
         .authorize(&caller.principal, action, Resource::Group(&group));

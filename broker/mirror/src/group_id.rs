@@ -11,6 +11,10 @@ pub const OPT_IN_CLIENT_ID: &str = "headwater-mirror.qualified-group-ids";
 /// has this key.
 pub const CONFIRMATION_API_KEY: i16 = 0x4857;
 
+/// The confirmation has at least this maximum version if the APIs that read share groups, and a
+/// group's settings, use qualified ids too.
+pub const QUEUES_VERSION: i16 = 1;
+
 /// Returns a group's qualified id. An empty `namespace` means the default one.
 pub fn qualify(namespace: &str, name: &str) -> String {
     if namespace.is_empty() && !name.contains('/') {

@@ -5,7 +5,7 @@ use super::{Progress, Rejection, Request, Response, classic};
 use crate::coordinator::Route;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
 use crate::metadata::{
-    GROUPS_LEVEL, Image, KAFKA_LEVEL, RECOVERY_LEVEL, Rejected, TRANSACTIONS_LEVEL,
+    GAPS_LEVEL, GROUPS_LEVEL, Image, KAFKA_LEVEL, RECOVERY_LEVEL, Rejected, TRANSACTIONS_LEVEL,
 };
 use crate::names::GroupKey;
 
@@ -26,6 +26,13 @@ pub fn look_up(image: &Image, group: &GroupKey, request: &Request) -> Lookup {
     if creates_topic && let Some(response) = response_without_topic(image, group, request) {
         return Lookup::Respond(response);
     }
+    let current = image.feature_level();
+    if current < GAPS_LEVEL
+        && let Request::Queue(queue::Request::CopyStarts(_)) = request
+    {
+        let needed = GAPS_LEVEL;
+        return Lookup::NeedsUpgrade(Rejected::FeatureLevelTooLow { needed, current });
+    }
     let kafka_level = needs_kafka_level(group, request).then_some(KAFKA_LEVEL);
     let protocol_level = match request {
         Request::Consumer(_) => Some(TRANSACTIONS_LEVEL),
@@ -33,7 +40,6 @@ pub fn look_up(image: &Image, group: &GroupKey, request: &Request) -> Lookup {
         _ => None,
     };
     if let Some(needed) = protocol_level.filter(|level| !image.may_raise_implicitly(*level)) {
-        let current = image.feature_level();
         return Lookup::NeedsUpgrade(Rejected::FeatureLevelTooLow { needed, current });
     }
     Lookup::Coordinator(Route {
@@ -58,7 +64,10 @@ fn response_without_topic(
         | Request::Classic(_)
         | Request::Consumer(_)
         | Request::Queue(
-            queue::Request::Heartbeat(_) | queue::Request::Subscribe(_) | queue::Request::Reset(_),
+            queue::Request::Heartbeat(_)
+            | queue::Request::Subscribe(_)
+            | queue::Request::Reset(_)
+            | queue::Request::CopyStarts(_),
         ) => None,
         Request::Queue(_) => Some(Err(QueueError::NotFound {
             group: group.clone(),

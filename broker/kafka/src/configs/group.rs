@@ -14,7 +14,7 @@ pub(super) fn group_configs(
     name: &str,
 ) -> Result<Vec<DescribeConfigsResourceResult>, BrokerError> {
     let broker = &caller.broker;
-    let group = caller.non_empty_group(name)?;
+    let group = caller.non_empty_group_to_read(name)?;
     broker.authorize(
         &caller.principal,
         Action::DescribeConfigs,

@@ -6,9 +6,11 @@ use headwater_core::metadata::{
 use headwater_kafka::messages::describe_configs::{
     DescribeConfigsResourceResult, DescribeConfigsSynonym,
 };
+use headwater_mirror::source::NAMESPACE_KEY;
 
-use super::entry::{Source, entry};
+use super::entry::{Source, Type, entry};
 use crate::Caller;
+use crate::software::Software;
 
 /// Broker settings that are null in Kafka unless they are configured.
 const NULL_BY_DEFAULT: [&str; 4] = [
@@ -17,6 +19,21 @@ const NULL_BY_DEFAULT: [&str; 4] = [
     "log.roll.jitter.ms",
     "log.roll.ms",
 ];
+
+/// Tells another cluster's mirror the topic's namespace, which its Kafka name does not show for
+/// certain.
+pub(super) fn namespace_for_mirror(
+    caller: &Caller,
+    topic: &Topic,
+) -> Option<DescribeConfigsResourceResult> {
+    (caller.software == Software::Mirror).then(|| {
+        let namespace = topic.name.namespace();
+        let is_default = namespace == caller.settings.default_namespace;
+        let value = if is_default { "" } else { namespace };
+        let synonym = Source::Default.synonym(NAMESPACE_KEY, value.to_owned());
+        entry(NAMESPACE_KEY, Type::String, vec![synonym])
+    })
+}
 
 /// The values that apply to a topic without overrides.
 pub(super) struct Defaults {

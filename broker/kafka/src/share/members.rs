@@ -21,10 +21,13 @@ use crate::groups::{client_host, state_name};
 use crate::members::client;
 use crate::operations::group_operations;
 use crate::partition_lists::{by_topic_id, by_topic_name};
+use crate::software::Software;
 use crate::{Caller, distinct, names};
 
 /// The name of Kafka's only assignor for share groups.
 const ASSIGNOR: &str = "simple";
+
+const WORKERS_MEMBER_ID: &str = "(workers)";
 
 pub(crate) async fn heartbeat(
     caller: &Caller,
@@ -184,6 +187,15 @@ async fn describe_group(
         members: members.collect(),
         ..Default::default()
     };
+    // Other workers than Kafka clients are not members. A mirror must still see them, because it
+    // may not promote a queue's topics while they work.
+    let mut statuses = group.queue.iter().map(|(_, status)| status);
+    if caller.software == Software::Mirror && statuses.any(|it| it.acquired > 0 || it.watches > 0) {
+        described.members.push(Member {
+            member_id: WORKERS_MEMBER_ID.into(),
+            ..Default::default()
+        });
+    }
     if with_operations {
         described.authorized_operations = group_operations(caller, &key);
     }

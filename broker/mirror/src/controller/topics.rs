@@ -75,7 +75,10 @@ pub(super) async fn discover(context: Context<'_>) -> Result<Notes, MirrorError>
     let mut notes = Notes::default();
     let metadata = context.source.metadata().await?;
     let linked: Vec<_> = image.linked_topics(&context.mirror.name).collect();
-    let linked_names: BTreeSet<_> = linked.iter().map(|(_, it)| it.source_name.as_str()).collect();
+    let linked_names: BTreeSet<_> = linked
+        .iter()
+        .map(|(_, it)| it.source_name.as_str())
+        .collect();
     for (topic, link) in linked {
         if let (LinkState::Mirroring, Some(source)) =
             (&link.state, metadata.topics.get(&link.source_name))
@@ -167,7 +170,10 @@ fn name_at_source(
     let namespace = &settings.iter().find(|it| it.key == NAMESPACE_KEY)?.value;
     let name = match namespace.as_str() {
         "" => format!("{default_namespace}/{kafka_name}"),
-        _ => format!("{namespace}/{}", kafka_name.strip_prefix(namespace)?.strip_prefix('.')?),
+        _ => format!(
+            "{namespace}/{}",
+            kafka_name.strip_prefix(namespace)?.strip_prefix('.')?
+        ),
     };
     // The mirror finds a copy by its Kafka name. That would differ if the topic's namespace is the
     // default one only here.

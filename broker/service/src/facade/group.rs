@@ -90,7 +90,7 @@ impl Broker {
         self.prepare_route(route).await?;
         let may_change_queue = matches!(
             request,
-            Request::Queue(queue::Request::Subscribe(_) | queue::Request::Reset(_))
+            Request::Queue(queue::Request::Subscribe(_) | queue::Request::Reset(_) | queue::Request::CopyStarts(_))
                 | Request::DeleteOffsets(_)
                 | Request::Delete
         );
@@ -204,6 +204,25 @@ impl Broker {
             if is_last || visible.len() >= max {
                 visible.truncate(max);
                 return Ok(visible);
+            }
+        }
+    }
+
+    /// Lists the queues of all tenants, including those that store the progress of redrives.
+    #[boxed]
+    pub(super) async fn all_queue_keys(&self) -> Result<Vec<GroupKey>, BrokerError> {
+        let principal = Principal::local();
+        let mut keys = Vec::new();
+        let mut after = None;
+        loop {
+            let page = self
+                .all_groups(&principal, None, after.as_ref(), LIST_PAGE_SIZE_MAX)
+                .await?;
+            after = page.get(LIST_PAGE_SIZE_MAX - 1).map(|it| it.key.clone());
+            let queues = page.into_iter().filter(|it| it.kind == group::GroupKind::Queue);
+            keys.extend(queues.map(|it| it.key));
+            if after.is_none() {
+                return Ok(keys);
             }
         }
     }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+pub(crate) use headwater_core::group::queue::REDRIVE_SUFFIX;
 use headwater_core::group::queue::{self, PartitionStatus, Position};
 use headwater_core::group::{GroupKind, GroupSummary, Response};
 use headwater_core::ids::TopicId;
@@ -10,9 +11,6 @@ use headwater_core::metadata::{Image, ResetPolicy};
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
-
-/// The suffix of the helper queue that stores the progress of another queue's redrives.
-pub(crate) const REDRIVE_SUFFIX: &str = ".__redrive";
 
 pub(crate) type Statuses = BTreeMap<PartitionKey, PartitionStatus>;
 

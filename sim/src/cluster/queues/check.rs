@@ -147,6 +147,9 @@ impl QueueCheck {
             Request::Reset(_) => {
                 unreachable!("only the first start after a disaster resets a queue")
             }
+            Request::CopyStarts(_) => {
+                unreachable!("only a mirror sends this, and not as a worker")
+            }
         }
     }
 

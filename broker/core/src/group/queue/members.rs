@@ -72,7 +72,7 @@ impl GroupCoordinator<'_> {
         }
     }
 
-    fn create_queue(&mut self, key: &GroupKey) -> Result<(), Rejection> {
+    pub(super) fn create_queue(&mut self, key: &GroupKey) -> Result<(), Rejection> {
         self.check_storage()?;
         if self.state.groups.get(key).is_none() {
             self.admit_group(key)?;

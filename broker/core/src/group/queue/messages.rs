@@ -6,12 +6,13 @@ use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::fetch::{Position, Read};
+use super::mirrored::{CopiedStart, CopyStarts};
 use crate::group::consumer;
 use crate::group::key::MemberId;
 use crate::ids::TopicId;
 use crate::offset_reuse::RecentEpochs;
 
-/// A request to a queue. `Heartbeat`, `Subscribe` and `Reset` create the queue if it is missing.
+/// A request to a queue. `Heartbeat`, `Subscribe`, `Reset` and `CopyStarts` create a missing queue.
 /// The responses `Consumer`, `Partitions` and `Done` that are named below are variants of
 /// [`crate::group::Response`].
 #[derive(Clone, Debug)]
@@ -54,6 +55,8 @@ pub enum Request {
     Acknowledge(Vec<Acknowledgement>),
     /// Releases the locks of a [`Holder::session`]. The response is `Done`.
     CloseSession(u64),
+    /// Follows a mirror's source. The response is `Done`. Needs feature level 14.
+    CopyStarts(CopyStarts),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -185,6 +188,11 @@ pub struct PartitionStatus {
     pub removed: u64,
     /// Set while dead letters cannot be written.
     pub dead_letter_error: Option<String>,
+    /// The number of brokers that wait for a record on behalf of a worker. Set only in a group's
+    /// description.
+    pub watches: u64,
+    /// Set if the state derives from a start offset that a mirror has copied. A reset clears it.
+    pub copied: Option<CopiedStart>,
 }
 
 impl PartitionStatus {

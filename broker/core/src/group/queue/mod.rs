@@ -13,6 +13,7 @@ mod flush;
 pub mod limits;
 mod members;
 mod messages;
+mod mirrored;
 mod partition;
 mod record;
 mod requests;
@@ -28,5 +29,9 @@ pub use messages::{
     AcknowledgedRange, Acknowledgement, Acquire, AcquiredRange, Align, Holder, Outcome,
     PartitionStatus, Request, Response,
 };
+pub use mirrored::{CopiedStart, CopyStarts};
 pub(super) use record::StoredPartition;
 pub(super) use state::Queues;
+
+/// The suffix of the helper queue that stores the progress of another queue's redrives.
+pub const REDRIVE_SUFFIX: &str = ".__redrive";

@@ -7,10 +7,11 @@ use headwater_log::{Now, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::messages::PartitionStatus;
+use super::mirrored::CopiedStart;
 use super::partition::{Partition, RecordState, Run};
 use crate::coordinator::record::{malformed, topic_id};
 use crate::group::log_ends::read_offset;
-use crate::ids::PartitionIdx;
+use crate::ids::{PartitionIdx, Revision};
 use crate::metadata::WireError;
 use crate::offset_reuse::RecentEpochs;
 use crate::pb::group as pb;
@@ -24,6 +25,7 @@ pub(crate) struct StoredPartition {
     leader_epoch: Option<LeaderEpoch>,
     epochs: RecentEpochs,
     written_ms: i64,
+    copied: Option<CopiedStart>,
     /// The unfinished records. Locks are not stored, so no run is `Acquired`. The end of a delay is
     /// relative to `written_ms`.
     runs: Vec<Run>,
@@ -70,6 +72,7 @@ impl StoredPartition {
             leader_epoch: partition.leader_epoch,
             epochs: partition.epochs.clone(),
             written_ms: now.wall_ms,
+            copied: partition.status.copied,
             runs: partition.runs.iter().map(store).collect(),
         }
     }
@@ -91,6 +94,7 @@ impl StoredPartition {
             epochs: self.epochs,
             status: PartitionStatus {
                 end: self.end,
+                copied: self.copied,
                 ..PartitionStatus::default()
             },
             ..Partition::default()
@@ -157,6 +161,10 @@ impl StoredPartition {
             written_ms: self.written_ms,
             unfinished: self.runs.iter().map(encode).collect(),
             epochs: self.epochs.iter().map(epoch_start).collect(),
+            copied: self.copied.map(|it| pb::CopiedStart {
+                offset: it.offset.get(),
+                serial: it.serial.0,
+            }),
         }
     }
 
@@ -190,8 +198,15 @@ impl StoredPartition {
         };
         let epoch_start =
             |it: &pb::EpochStart| Ok((LeaderEpoch(it.epoch), read_offset(it.start_offset)?));
+        let copied_start = |it: pb::CopiedStart| {
+            read_offset(it.offset).map(|offset| CopiedStart {
+                offset,
+                serial: Revision(it.serial),
+            })
+        };
         let stored = StoredPartition {
             end: read_offset(message.end_offset)?,
+            copied: message.copied.map(copied_start).transpose()?,
             leader_epoch: message.leader_epoch.map(LeaderEpoch),
             epochs: message
                 .epochs

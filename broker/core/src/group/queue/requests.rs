@@ -35,6 +35,10 @@ impl GroupCoordinator<'_> {
             }
             Request::Subscribe(topics) => return self.subscribe_queue(key, &topics).map(Some),
             Request::Reset(offsets) => return self.reset_queue(key, offsets).map(Some),
+            Request::CopyStarts(copy) => {
+                self.copy_starts(key, &copy)?;
+                self.defer(ticket, key, GroupResponse::Done);
+            }
             _ if !self.is_queue(key) => {
                 return Err(QueueError::NotFound { group: key.clone() }.into());
             }

@@ -158,13 +158,18 @@ impl Queues {
         if group.kind != GroupKind::Queue {
             return Vec::new();
         }
-        let status = |partition, start| match self.partitions.get(&Slot::new(key, partition)) {
-            Some(loaded) => loaded.status.clone(),
-            None => PartitionStatus {
-                start,
-                end: start,
-                ..PartitionStatus::default()
-            },
+        let status = |partition, start| {
+            let slot = Slot::new(key, partition);
+            let mut status = match self.partitions.get(&slot) {
+                Some(loaded) => loaded.status.clone(),
+                None => PartitionStatus {
+                    start,
+                    end: start,
+                    ..PartitionStatus::default()
+                },
+            };
+            status.watches = self.watchers.get(&slot).map_or(0, |it| it.len() as u64);
+            status
         };
         group
             .offsets()

@@ -11,6 +11,7 @@ use crate::metadata::{AlterGroupSettings, GroupSettings, QueueSettings};
 
 mod deliveries;
 mod lifecycle;
+mod mirrored;
 
 const EPOCH: LeaderEpoch = LeaderEpoch(1);
 

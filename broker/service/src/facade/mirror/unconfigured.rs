@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use headwater_core::ids::BrokerId;
 use headwater_mirror::source::{
     FetchRequest, FetchResponse, NodeId, Position, Source, SourceAcl, SourceError, SourceMetadata,
-    SourceOffset, SourcePartition, SourceSetting,
+    SourceOffset, SourcePartition, SourceQueue, SourceSetting,
 };
 use headwater_record::Offset;
 
@@ -50,6 +50,10 @@ impl Source for Unconfigured {
         self.fail()
     }
 
+    async fn check_group_visibility(&self) -> Result<()> {
+        self.fail()
+    }
+
     async fn groups(&self) -> Result<Vec<String>> {
         self.fail()
     }
@@ -59,6 +63,14 @@ impl Source for Unconfigured {
     }
 
     async fn group_topics(&self, _: &[String]) -> Result<Vec<Option<BTreeSet<String>>>> {
+        self.fail()
+    }
+
+    async fn queue_ids(&self) -> Result<Vec<String>> {
+        self.fail()
+    }
+
+    async fn queues(&self, _: &[String]) -> Result<Vec<Result<SourceQueue>>> {
         self.fail()
     }
 

@@ -77,7 +77,7 @@ impl QueueFindings {
                 ))
             }));
             let mut removals = previous.remove(key).unwrap_or_default();
-            let count = removed_count(statuses, logs);
+            let count = removed_count(image, statuses, logs);
             if removals.observe(now_ms, count) {
                 let message = format!(
                     "{count} offsets were removed from the log before the queue had finished them"
@@ -139,8 +139,18 @@ fn full(
 /// Counts the records that were removed from the log before the queue finished them. This includes
 /// removals that the coordinator has not noticed: it learns a new log start only from a fetch, and
 /// a queue may have no workers.
-fn removed_count(statuses: &Statuses, logs: &Logs) -> u64 {
-    let counts = statuses.iter().map(|(key, status)| {
+///
+/// A mirror copies a log start sooner than a queue's progress. So until the promotion, only the
+/// source can tell whether a copied queue has lost records.
+fn removed_count(image: &Image, statuses: &Statuses, logs: &Logs) -> u64 {
+    let is_mirrored = |topic| {
+        let topic = image.topic_by_id(TopicId(topic));
+        topic.is_some_and(|it| it.unpromoted_link().is_some())
+    };
+    let own = statuses
+        .iter()
+        .filter(|(key, status)| status.copied.is_none() || !is_mirrored(key.topic));
+    let counts = own.map(|(key, status)| {
         let undelivered = logs
             .offsets(*key)
             .map_or(0, |log| logs.count(*key, status.end..log.start));

@@ -1,4 +1,4 @@
-//! Groups outside the default namespace.
+//! Topics and groups outside the default namespace.
 
 use kafka_protocol::messages::{GroupId, ListGroupsRequest, OffsetFetchRequest};
 
@@ -98,4 +98,19 @@ async fn a_member_in_another_namespace_blocks_a_planned_promotion() {
     source.consumer.poll(poll).await.unwrap();
     assert_eq!(copy.promote(false).await.blockers, [""; 0]);
     assert_eq!(offset_in(&copy, "shop", "x").await, Some(4));
+}
+
+#[tokio::test]
+async fn later_topics_keep_their_namespaces_and_a_services_own_are_left_out() {
+    let (mut source, sources) = start_source(&[]).await;
+    let mut copy = start_copy(&sources, &[]).await;
+    source.create("__amazon_msk_canary", 1).await;
+    for topic in ["shop/payments", "default/bank.payments"] {
+        source.create(topic, 1).await;
+        source.produce(topic, 0, &["a"]).await;
+        await_equal(&mut source, &mut copy, topic, 0).await;
+    }
+    let is_named = |it: &v1::Mirror| it.ignored.concat().contains("__amazon_msk_canary");
+    let mirror = copy.await_mirror("the canary is named", is_named).await;
+    assert_eq!(mirror.topics.len(), 2);
 }

@@ -23,6 +23,7 @@ oneof!(queue::Request => QueueRequest in queue_request {
     Acquire(acquire) => Acquire(acquire),
     Acknowledge(entries) => Acknowledge(Acknowledge { entries }),
     CloseSession(session) => CloseSession(session),
+    CopyStarts(copy) => CopyStarts(copy),
 });
 
 oneof!(queue::Response => QueueResponse in queue_response {
@@ -100,7 +101,13 @@ message!(queue::PartitionStatus => QueueStatus {
     discarded => discarded,
     removed => removed,
     dead_letter_error => dead_letter_error,
+    watches => watches,
+    copied => copied,
 });
+
+message!(queue::CopiedStart => QueueCopiedStart { offset => offset, serial => serial });
+
+message!(queue::CopyStarts => QueueCopyStarts { mirror => mirror, serial => serial, starts => starts });
 
 pair!((PartitionKey, queue::PartitionStatus) => QueuePartitionStatus { partition, status });
 

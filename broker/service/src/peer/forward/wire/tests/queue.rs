@@ -71,6 +71,11 @@ fn requests_to_queues_survive_both_encodings() {
         })),
         Request::Subscribe(vec![TopicId(partition.topic)]),
         Request::Reset(vec![(partition, Offset::MAX)]),
+        Request::CopyStarts(group::queue::CopyStarts {
+            mirror: headwater_core::ids::Revision(1),
+            serial: headwater_core::ids::Revision(2),
+            starts: vec![(partition, Offset::new(3))],
+        }),
         Request::Topics,
         Request::Positions(vec![partition]),
         Request::Watch {
@@ -157,6 +162,11 @@ fn results_of_queues_survive_both_encodings() {
         discarded: 9,
         removed: 10,
         dead_letter_error: Some("missing".into()),
+        watches: 11,
+        copied: Some(group::queue::CopiedStart {
+            offset: Offset::new(12),
+            serial: headwater_core::ids::Revision(13),
+        }),
     };
     let mut description = consumer_group(GroupState::Empty);
     description.summary.kind = GroupKind::Queue;
