@@ -70,6 +70,19 @@ impl Session {
         }
     }
 
+    /// Returns a session for a second cluster. The address and the login come from `context`,
+    /// because the connection flags describe the first cluster.
+    pub(crate) fn with_context(&self, context: &str) -> Session {
+        Session {
+            flags: Selection {
+                context: Some(context.to_owned()),
+                ..Selection::default()
+            },
+            tunnel: Tunnel::default(),
+            ..self.clone()
+        }
+    }
+
     /// Forwards a local port to `port` of the pod that the open tunnel leads to, until the command exits.
     pub(crate) async fn forward_to_same_pod(&self, port: u16) -> Outcome<SocketAddr> {
         self.tunnel.forward(port, self).await

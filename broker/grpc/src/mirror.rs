@@ -170,16 +170,6 @@ impl MirrorService for Service {
         Ok(Response::new(v1::ReplaceTopicResponse {}))
     }
 
-    async fn carry_offsets(
-        &self,
-        request: Request<v1::CarryOffsetsRequest>,
-    ) -> Result<Response<v1::CarryOffsetsResponse>, Status> {
-        let principal = self.principal(&request);
-        let carried = self.broker.carry_offsets(&principal, request.into_inner());
-        let accepted = carried.await?;
-        Ok(Response::new(v1::CarryOffsetsResponse { accepted }))
-    }
-
     async fn get_topic_read_only(
         &self,
         request: Request<v1::GetTopicReadOnlyRequest>,

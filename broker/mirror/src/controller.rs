@@ -17,7 +17,7 @@ use self::checkpoint::Checkpoints;
 use crate::ends::{of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::host::Host;
-use crate::reverse::prefix;
+use crate::reverse::retirement;
 use crate::source::{Position, Source, SourceError};
 use crate::state::{Duty, Notes, Problem, SharedState};
 use crate::{acls, links, recorded};
@@ -82,7 +82,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
         let mut adoptions = Adoptions::default();
         loop {
             record(Duty::Adoption, adoptions.run(context, state).await);
-            record(Duty::Replacement, prefix::delete_replaced(context).await);
+            record(Duty::Replacement, retirement::run(context).await);
             host.sleep(timers.checkpoint_interval_ms).await;
         }
     };

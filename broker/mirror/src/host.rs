@@ -6,8 +6,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 pub use headwater_core::group::MirroredOffset;
+use headwater_core::group::{self, GroupSummary};
 use headwater_core::ids::{BrokerId, Revision, TopicId};
 use headwater_core::metadata::{Command, Image, Mirror};
+use headwater_core::names::GroupKey;
 use headwater_core::replica::Rejection;
 use headwater_log::{Now, PartitionKey};
 use headwater_record::{Batch, Offset};
@@ -42,6 +44,9 @@ pub trait Host: Send + Sync {
     fn default_namespace(&self) -> &str;
 
     fn is_quorum_leader(&self) -> bool;
+
+    /// Whether this broker has tiered storage configured.
+    fn has_tier(&self) -> bool;
 
     fn image(&self) -> Arc<Image>;
 
@@ -82,15 +87,34 @@ pub trait Host: Send + Sync {
     /// Returns [`Mirrors::report`](crate::Mirrors::report) of each broker that responds, including this one.
     async fn reports(&self, mirror: &str, topics: &[TopicId]) -> Vec<BrokerReport>;
 
-    /// Commits offsets to the group with this [qualified id](crate::group_id). Each result is
-    /// `true` if the group now has that offset, or one from a later checkpoint. A group with
-    /// members accepts no offset.
+    /// Lists this cluster's groups and queues, of all namespaces.
+    async fn local_groups(&self) -> Result<Vec<GroupSummary>, MirrorError>;
+
+    /// Sends a request to the coordinator of one of [`Host::local_groups`].
+    async fn call_group(
+        &self,
+        group: &GroupKey,
+        request: group::Request,
+    ) -> Result<group::Response, MirrorError>;
+
+    /// Commits offsets to the group with this [qualified id](crate::group_id). Returns
+    /// [`group::CommitMirrored::accepted`].
     async fn commit_offsets(
         &self,
         group: &str,
         serial: Revision,
         offsets: &[MirroredOffset],
     ) -> Result<Vec<bool>, MirrorError>;
+
+    /// Sends a request to the coordinator of a local queue. Returns `None` if no group has the key.
+    async fn call_queue(
+        &self,
+        key: &GroupKey,
+        request: group::Request,
+    ) -> Result<Option<group::Response>, MirrorError>;
+
+    /// Lists this cluster's queues, including those that store the progress of redrives.
+    async fn queue_keys(&self) -> Result<Vec<GroupKey>, MirrorError>;
 }
 
 /// A read with the isolation level `read_committed`.

@@ -127,6 +127,7 @@ impl MirrorState {
                     Duty::Doubts => "store due verifications",
                     Duty::Settings => "copy settings",
                     Duty::Adoption => "adopt existing topics",
+                    Duty::Replacement => "delete replaced topics",
                     Duty::Checkpoint => "copy group offsets",
                     Duty::Acls => "copy ACLs",
                     Duty::PromotedEnds => "check the source of promoted topics",

@@ -9,6 +9,7 @@ pub(crate) mod format;
 mod input;
 pub(crate) mod json;
 pub(crate) mod omissions;
+mod open_transactions;
 pub(crate) mod parsed;
 pub(crate) mod percent;
 pub(crate) mod read;

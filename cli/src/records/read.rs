@@ -8,6 +8,7 @@ use headwater_client::types::PartitionOffset;
 use headwater_client::{Client, Consumer, ConsumerRecord, Error, Position};
 use jiff::Timestamp;
 
+use super::open_transactions;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::position::{EndPosition, StartPosition};
 
@@ -114,6 +115,12 @@ fn warn_of_positions(plan: &ReadPlan, ranges: &[PartitionRange], sink: &impl Sin
 pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink) -> Outcome {
     let ranges = resolve(client, plan).await?;
     warn_of_positions(plan, &ranges, sink);
+    if !plan.follow
+        && matches!(plan.until, None | Some(EndPosition::End))
+        && let Some(warning) = open_transactions::warning(client, &ranges).await
+    {
+        sink.warn(&warning);
+    }
     let mut topics = Vec::from_iter(ranges.iter().map(|it| it.topic.clone()));
     topics.dedup();
     // Continue with the topics' fully qualified names, because consumed records carry those names.

@@ -4511,39 +4511,6 @@ pub struct ReplaceTopicRequest {
 /// Response for `ReplaceTopic`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplaceTopicResponse {}
-/// A group's committed offset in one partition of a replaced topic.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CarriedOffset {
-    /// The partition index.
-    #[prost(int32, tag = "1")]
-    pub partition: i32,
-    /// The offset of the next record to read.
-    #[prost(int64, tag = "2")]
-    pub offset: i64,
-    /// The string that is stored with the offset.
-    #[prost(string, tag = "3")]
-    pub metadata: ::prost::alloc::string::String,
-}
-/// Request for `CarryOffsets`.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct CarryOffsetsRequest {
-    /// The UUID of the replaced topic.
-    #[prost(string, tag = "1")]
-    pub topic_id: ::prost::alloc::string::String,
-    /// The group, as `namespace/name`.
-    #[prost(string, tag = "2")]
-    pub group: ::prost::alloc::string::String,
-    /// The group's offsets in the replaced topic.
-    #[prost(message, repeated, tag = "3")]
-    pub offsets: ::prost::alloc::vec::Vec<CarriedOffset>,
-}
-/// Response for `CarryOffsets`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CarryOffsetsResponse {
-    /// False if the group has refused an offset, as it does while it has members.
-    #[prost(bool, tag = "1")]
-    pub accepted: bool,
-}
 /// Request for `GetTopicReadOnly`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetTopicReadOnlyRequest {
@@ -4977,18 +4944,6 @@ pub mod mirror_service_client {
             let path = "/headwater.v1.MirrorService/ReplaceTopic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Copies a group's offsets from a replaced topic to its successor. An offset in the uncopied
-        /// records is lowered to their start. Offsets that a mirror has copied take precedence.
-        pub async fn carry_offsets(
-            &mut self,
-            request: impl tonic::IntoRequest<super::CarryOffsetsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CarryOffsetsResponse>,
-            tonic::Status,
-        > {
-            let path = "/headwater.v1.MirrorService/CarryOffsets";
-            crate::unary::call(&mut self.inner, path, request.into_request()).await
-        }
         /// Returns whether a topic is read-only, and which mirror writes it.
         pub async fn get_topic_read_only(
             &mut self,
@@ -5143,17 +5098,6 @@ pub mod mirror_service_server {
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("ReplaceTopic"))
-        }
-        /// Copies a group's offsets from a replaced topic to its successor. An offset in the uncopied
-        /// records is lowered to their start. Offsets that a mirror has copied take precedence.
-        async fn carry_offsets(
-            &self,
-            request: tonic::Request<super::CarryOffsetsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CarryOffsetsResponse>,
-            tonic::Status,
-        > {
-            Err(tonic::Status::unimplemented("CarryOffsets"))
         }
         /// Returns whether a topic is read-only, and which mirror writes it.
         async fn get_topic_read_only(
@@ -5372,17 +5316,6 @@ pub mod mirror_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as MirrorService>::replace_topic(inner, request)
-                    })
-                }
-                "/headwater.v1.MirrorService/CarryOffsets" => {
-                    let config = crate::unary::ServerConfig {
-                        accepted_encodings: self.accept_compression_encodings,
-                        sent_encodings: self.send_compression_encodings,
-                        request_bytes_max: self.max_decoding_message_size,
-                        response_bytes_max: self.max_encoding_message_size,
-                    };
-                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
-                        <T as MirrorService>::carry_offsets(inner, request)
                     })
                 }
                 "/headwater.v1.MirrorService/GetTopicReadOnly" => {

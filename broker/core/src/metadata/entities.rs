@@ -10,6 +10,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::bounds::OffsetBounds;
 use super::impairment::Impairment;
 use super::mirror::MirrorLink;
+use super::replacement::Replacement;
 use super::tier::TierHead;
 use super::topic_config::{Durability, TopicConfig};
 use crate::ids::{
@@ -130,6 +131,8 @@ pub struct Topic {
     /// the topic is promoted.
     pub is_read_only: bool,
     pub link: Option<Arc<MirrorLink>>,
+    /// Set once another topic has taken this topic's name. A mirror then deletes this topic.
+    pub replacement: Option<Arc<Replacement>>,
 }
 
 impl Topic {

@@ -25,6 +25,7 @@ mod producers;
 mod reassignments;
 mod recover;
 mod repair;
+mod replacements;
 mod requested_elections;
 mod restore;
 mod security;

@@ -12,6 +12,7 @@ use super::topics::{Unlinked, copied_config, unlinked, update};
 use crate::ends::leaders;
 use crate::error::MirrorError;
 use crate::limits::ADOPTION_RETRY_MS;
+use crate::offsets::local::Readers;
 use crate::promote::wait_until_stopped;
 use crate::source::{Position, SourceMetadata};
 use crate::state::{Duty, Notes, SharedState};
@@ -51,11 +52,15 @@ impl Adoptions {
             .set_ignored(Duty::Adoption, self.pending(&candidates));
         self.0
             .retain(|_, failure| host.now().monotonic_ms < failure.retry_at_ms);
+        let is_due = |topic: &Topic| !self.0.contains_key(&(topic.id, topic.revision));
+        let topics = candidates.iter().map(|(_, topic)| topic);
+        let read_only = topics.filter(|it| it.is_read_only && is_due(it));
+        let readers = Readers::list(host, &read_only.map(|it| it.id).collect()).await?;
         for (candidate, topic) in &candidates {
             let key = (topic.id, topic.revision);
             if let Some(Failure { error, .. }) = self.0.get(&key) {
                 notes.add_topic_error(candidate.name, error);
-            } else if let Err(error) = adopt(context, &metadata, candidate, topic).await {
+            } else if let Err(error) = adopt(context, &metadata, &readers, candidate, topic).await {
                 notes.add_topic_error(candidate.name, &error);
                 if matches!(error, MirrorError::Mismatch(_)) {
                     let delay_ms = if topic.is_read_only {
@@ -88,6 +93,7 @@ impl Adoptions {
 async fn adopt(
     context: Context<'_>,
     metadata: &SourceMetadata,
+    readers: &Readers,
     candidate: &Unlinked<'_>,
     topic: &Topic,
 ) -> Result<(), MirrorError> {
@@ -101,7 +107,7 @@ async fn adopt(
     }
     check_partition_count(topic, candidate)?;
     if topic.is_read_only {
-        return link(context, metadata, candidate, id).await;
+        return link(context, metadata, readers, candidate, id).await;
     }
     let reports = leaders(host.reports(&context.mirror.name, &[id]).await);
     if reports.len() < topic.partitions.len() {
@@ -120,7 +126,7 @@ async fn adopt(
         is_read_only: true,
     })
     .await?;
-    let result = link(context, metadata, candidate, id).await;
+    let result = link(context, metadata, readers, candidate, id).await;
     if matches!(result, Err(MirrorError::Mismatch(_))) {
         // The adoption has failed, because a producer wrote to the topic before it became
         // read-only. Make the topic writable again.
@@ -136,6 +142,7 @@ async fn adopt(
 async fn link(
     context: Context<'_>,
     metadata: &SourceMetadata,
+    readers: &Readers,
     candidate: &Unlinked<'_>,
     id: TopicId,
 ) -> Result<(), MirrorError> {
@@ -151,6 +158,7 @@ async fn link(
     // Partitions may have been added during the wait, so check the partition count again. The
     // command that links the topic to the mirror detects only changes made after this point.
     check_partition_count(topic, candidate)?;
+    readers.lower_to_ends(host, id, &reports).await?;
     let settings = source
         .topic_settings(&[candidate.name.to_owned()])
         .await?
@@ -221,6 +229,6 @@ fn check_partition_count(topic: &Topic, candidate: &Unlinked<'_>) -> Result<(), 
 
 fn differs(problem: &str) -> MirrorError {
     MirrorError::Mismatch(format!(
-        "the local topic cannot be continued ({problem}); export the records that you need, and delete it to copy it again"
+        "the local topic cannot be continued ({problem}); `headwater mirror reverse` saves the records of a former primary; once they are saved, delete the topic to copy it again"
     ))
 }

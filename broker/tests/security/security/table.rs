@@ -133,6 +133,7 @@ fn grpc_needs(method: &str) -> Forms {
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
         "CreateMirror" | "UpdateMirror" | "PauseMirror" | "ResumeMirror" | "VerifyMirror"
         | "PromoteMirror" | "DeleteMirror" => &[(Plain, &[(Alter, Cluster)])],
+        "PlanReversal" | "ReplaceTopic" => &[(Plain, &[(Alter, Cluster)])],
         "GetMirror" | "ListMirrors" => &[(Plain, &[(Describe, Cluster)])],
         "GetTopicReadOnly" => &[(Plain, &[(Describe, Topic)])],
         "SetTopicReadOnly" => &[(Plain, &[(AlterConfigs, Topic)])],

@@ -4,6 +4,7 @@ mod config;
 mod inventory;
 pub(super) mod progress;
 mod promote;
+mod reverse;
 mod selection;
 mod verify;
 mod views;
@@ -67,6 +68,8 @@ pub(crate) enum Command {
     Verify(verify::Args),
     /// Stop mirroring permanently and make the topics writable; exit code 1 if a check fails
     Promote(promote::Args),
+    /// Make a former primary the standby: save its uncopied records, and mirror the new primary
+    Reverse(reverse::Args),
     /// Delete a mirror and keep its topics
     #[command(visible_alias = "rm")]
     Delete {
@@ -138,6 +141,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         }
         Command::Verify(args) => verify::run(args, session).await,
         Command::Promote(args) => promote::run(args, session).await,
+        Command::Reverse(args) => reverse::run(args, session).await,
         Command::Delete { name, yes } => delete(&name, yes, session).await,
     }
 }

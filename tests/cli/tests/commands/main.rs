@@ -13,6 +13,7 @@ mod input;
 mod local;
 mod migrate_check;
 mod mirror;
+mod mirror_reverse;
 mod mirror_verify;
 mod produce;
 mod queue_worker;

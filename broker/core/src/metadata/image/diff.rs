@@ -57,6 +57,16 @@ impl Image {
                 }
             })
             .flatten()
+            // A renamed topic is missing under one name and new under another. It is one change:
+            // a caller that saw a deletion would remove the topic's records.
+            .filter_map(move |change| match (change.before, change.after) {
+                (Some(old), None) if self.topic_by_id(old.id).is_some() => None,
+                (None, Some(new)) => Some(TopicChange {
+                    before: before.topic_by_id(new.id),
+                    after: Some(new),
+                }),
+                _ => Some(change),
+            })
     }
 
     /// Returns the deleted-topic markers that `before` does not have, in id order.

@@ -48,6 +48,7 @@ impl Image {
             fsync_revision: Revision::default(),
             is_read_only: false,
             link: None,
+            replacement: None,
             partitions: partitions.into(),
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),

@@ -23,6 +23,7 @@ mod reassignments;
 mod recover;
 mod registrations;
 mod repair;
+mod replacements;
 mod restore;
 mod safety;
 mod stale_isr;

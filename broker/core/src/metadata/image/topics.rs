@@ -3,14 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_record::LeaderEpoch;
-
 use super::Image;
 use super::brokers::invalid;
 use super::placement::replica_brokers;
 use crate::ids::{BrokerId, Revision, TopicId};
 use crate::limits::{
-    COUNTER_MAX, DELETED_TOPIC_HEADS_MAX, DELETED_TOPICS_MAX, KAFKA_LONG_VALUES_BYTES_MAX,
+    DELETED_TOPIC_HEADS_MAX, DELETED_TOPICS_MAX, KAFKA_LONG_VALUES_BYTES_MAX,
     NAME_BYTES_MAX, NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX, REPLICATION_FACTOR_MAX,
     TOPIC_PARTITIONS_MAX, TOPICS_MAX,
 };
@@ -136,6 +134,7 @@ impl Image {
             fsync_revision: Revision::default(),
             is_read_only: false,
             link: None,
+            replacement: None,
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),
         };
@@ -303,12 +302,7 @@ impl Image {
         // Queued moves may have been waiting for this topic's replicas to catch up.
         self.advance_moves();
         if self.feature_level >= GROUPS_LEVEL {
-            let epochs = topic
-                .partitions
-                .iter()
-                .map(|partition| partition.leader_epoch);
-            let last_epoch = epochs.max().unwrap_or_default().0.min(COUNTER_MAX / 2);
-            self.first_leader_epoch = self.first_leader_epoch.max(LeaderEpoch(last_epoch + 1));
+            self.exceed_leader_epochs(&topic);
         }
         let replicas = topic
             .partitions

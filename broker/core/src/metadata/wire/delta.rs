@@ -32,6 +32,11 @@ impl pb::Delta {
         }
         for change in after.changed_topics(before) {
             match (change.before, change.after) {
+                // A patch keeps the name, so a renamed topic is removed and added again.
+                (Some(old), Some(new)) if old.name != new.name => {
+                    delta.removed_topics.push(old.id.0.into());
+                    upserts.topics.push(new.into());
+                }
                 (Some(old), Some(new)) => delta.topic_patches.push(patch(change, old, new)),
                 (None, Some(new)) if after.groups_topic() == Some(new.id) => {
                     upserts.groups_topic = Some(new.into());

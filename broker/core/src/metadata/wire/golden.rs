@@ -330,6 +330,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         fsync_revision: Revision(0),
         is_read_only: false,
         link: None,
+        replacement: None,
         partitions: vec![partition].into(),
         create_time_ms: TIME_MS,
         revision: Revision(40),

@@ -37,6 +37,7 @@ pub(super) fn topic_header(topic: &Topic) -> pb::Topic {
         fsync_revision: topic.fsync_revision.0,
         read_only: topic.is_read_only,
         link: topic.link.to_proto(),
+        replacement: topic.replacement.to_proto(),
         default_min_isr_is_two: topic.default_min_in_sync_is_two,
     }
 }
@@ -57,6 +58,7 @@ impl pb::Topic {
             fsync_revision: Revision(self.fsync_revision),
             is_read_only: self.read_only,
             link: Proto::from_proto(self.link)?,
+            replacement: Proto::from_proto(self.replacement)?,
         })
     }
 }

@@ -530,6 +530,14 @@ pub(super) async fn call(
             MirrorServiceClient.delete_mirror,
             message!(DeleteMirrorRequest { name: mirror::NAME })
         )),
+        "PlanReversal" => errors(&send!(
+            MirrorServiceClient.plan_reversal,
+            v1::PlanReversalRequest::default()
+        )),
+        "ReplaceTopic" => errors(&send!(
+            MirrorServiceClient.replace_topic,
+            v1::ReplaceTopicRequest::default()
+        )),
         "ListMirrors" => showing(
             &send!(MirrorServiceClient.list_mirrors, v1::ListMirrorsRequest {}),
             mirror::NAME,
