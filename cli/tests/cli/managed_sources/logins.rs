@@ -118,7 +118,7 @@ impl OAuth {
     fn verify(&self, message: &str) -> Option<()> {
         let pairs = message.strip_prefix("n,,\x01")?.strip_suffix("\x01\x01")?;
         let pairs = BTreeMap::from_iter(pairs.split('\x01').filter_map(|it| it.split_once('=')));
-        let number = pairs.get("auth")?.strip_prefix("Bearer ")?.parse().ok()?;
+        let number: usize = pairs.get("auth")?.strip_prefix("Bearer ")?.parse().ok()?;
         let is_valid = number < self.issued_count.load(Ordering::Relaxed)
             && pairs.get("logicalCluster") == Some(&"lkc-1")
             && pairs.get("identityPoolId") == Some(&"pool-1");
