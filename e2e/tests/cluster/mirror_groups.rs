@@ -21,7 +21,10 @@ fn start_pair() -> Pair {
         std::fs::write(file, format!("bootstrap.servers={kafka}\n")).unwrap();
         start(&sources, &kafka)
     });
-    fill_topic(&sources, |line| old.run(line));
+    let records = sources.path().join("records");
+    std::fs::write(&records, "record\n".repeat(100)).unwrap();
+    old.run("topic create t --partitions 1");
+    old.run(&format!("produce t --file {}", records.display()));
     Pair {
         old,
         new,
@@ -37,14 +40,6 @@ fn start(sources: &TempDir, kafka: &str) -> Broker {
         ],
         ..BrokerOptions::default()
     })
-}
-
-/// Creates `t` with 100 records.
-fn fill_topic(directory: &TempDir, run: impl Fn(&str) -> String) {
-    let file = directory.path().join("records");
-    std::fs::write(&file, "record\n".repeat(100)).unwrap();
-    run("topic create t --partitions 1");
-    run(&format!("produce t --file {}", file.display()));
 }
 
 fn commit(broker: &Broker, group: &str, offset: u64) {
@@ -152,28 +147,6 @@ fn a_group_that_is_rewound_on_the_standby_skips_nothing_after_the_switch_back() 
 
 #[test]
 #[ignore = "needs two broker processes, and is slow"]
-fn an_adoption_lowers_offsets_beyond_its_end_also_in_groups_that_the_source_lacks() {
-    let Pair { old, new, .. } = &start_pair();
-    commit(old, "billing", 50);
-    new.run("mirror create old");
-    await_offset(new, "billing", 50);
-    new.run("mirror promote old --accept-loss --yes");
-    new.run("mirror delete old --yes");
-    // These are the offsets that remain when the old primary's last 30 records are truncated.
-    commit(old, "billing", 130);
-    commit(old, "late", 130);
-    commit(old, "slow", 60);
-    assert_eq!(offset(old, "late"), Some(130));
-
-    old.run("topic edit t --read-only");
-    old.run("mirror create new");
-    await_offset(old, "billing", 50);
-    assert_eq!(offset(old, "late"), Some(100));
-    assert_eq!(offset(old, "slow"), Some(60));
-}
-
-#[test]
-#[ignore = "needs two broker processes, and is slow"]
 fn a_deletion_at_the_source_blocks_and_a_forced_promotion_names_the_groups() {
     let Pair { old, new, .. } = &mut start_pair();
     commit(old, "billing", 40);
@@ -200,8 +173,8 @@ fn groups_that_the_login_may_not_see_block_a_planned_promotion() {
     const PASSWORD: &str = "correct-horse-battery";
     let old = AuthenticatedCluster::start([Vec::new()]);
     let sources = tempfile::tempdir().unwrap();
-    fill_topic(&sources, |line| old.administer(line));
-    old.administer("group reset ledger -t t --to 40 --yes");
+    old.administer("topic create t --partitions 1");
+    old.administer("group reset ledger -t t --to 0 --yes");
     old.create_user("mirror", PASSWORD, "--role consume --topic *");
     let properties = format!(
         "bootstrap.servers={}\nsecurity.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n\
@@ -238,7 +211,7 @@ fn groups_that_the_login_may_not_see_block_a_planned_promotion() {
     assert!(text.contains("group ledger cannot be read"), "{text}");
     old.administer("user revoke mirror --deny --action describe --group led*");
     old.administer("user revoke mirror --action describe --cluster");
-    await_offset(new, "ledger", 40);
+    await_offset(new, "ledger", 0);
     new.run("mirror promote old --dry-run");
 
     old.administer("user allow mirror --action describe --cluster");

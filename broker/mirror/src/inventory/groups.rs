@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use headwater_core::health::FindingReason;
 use headwater_core::metadata::Mirror;
 
-use self::comparison::Comparison;
+use self::comparison::{Comparison, is_from_source};
 use super::{Item, Subject};
 use crate::controller::Context;
 use crate::error::MirrorError;
@@ -70,7 +70,7 @@ pub(crate) async fn take(context: Context<'_>, topics: &[Linked<'_>], lag: Lag) 
         let id = local::id_of(host, key);
         if source.doubt.is_some() {
             items.extend(comparison.last_known(&id, group));
-        } else if group.offsets.values().any(|it| it.is_copy()) {
+        } else if group.offsets.values().any(is_from_source) {
             items.push(comparison.item(&id, group, &[]));
         }
     }

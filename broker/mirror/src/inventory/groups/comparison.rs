@@ -1,6 +1,7 @@
 //! Compares one group's offsets on both sides, and words the result.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU64;
 
 use headwater_core::group::limits::METADATA_BYTES_MAX;
 use headwater_core::group::{ChangedSide, CommittedOffset};
@@ -95,7 +96,7 @@ impl<'a> Comparison<'a> {
                 });
             }
         }
-        for (partition, local) in group.offsets.iter().filter(|(_, it)| it.is_copy()) {
+        for (partition, local) in group.offsets.iter().filter(|(_, it)| is_from_source(it)) {
             let position = source.binary_search_by_key(partition, |it| it.partition);
             if position.is_err() {
                 let deleted = differences.entry(Cause::Deleted).or_default();
@@ -120,7 +121,7 @@ impl<'a> Comparison<'a> {
     /// offset in the compared topics.
     pub(super) fn last_known(&self, id: &str, group: &LocalGroup) -> Option<Item> {
         let describe = |(partition, committed): (&PartitionKey, &CommittedOffset)| {
-            let origin = match committed.is_copy() {
+            let origin = match is_from_source(committed) {
                 true => "copied",
                 false => "committed here",
             };
@@ -254,6 +255,12 @@ impl<'a> Comparison<'a> {
             shell_word(&excluded.join(","))
         )
     }
+}
+
+/// Whether the source is known to have had this offset. A reversal and a restore store offsets with
+/// the lowest serial, also for groups that the source has never had.
+pub(super) fn is_from_source(committed: &CommittedOffset) -> bool {
+    committed.is_copy() && committed.checkpoint != Some(NonZeroU64::MIN)
 }
 
 /// Quotes text for a POSIX shell, if it needs that. The source's clients choose the groups' names.

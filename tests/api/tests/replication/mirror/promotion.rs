@@ -131,7 +131,7 @@ async fn commits_without_membership_and_an_uncopied_topic_block_a_planned_promot
 }
 
 #[tokio::test]
-async fn an_adopted_topic_advances_own_commits_in_every_checkpoint_and_lowers_none() {
+async fn a_group_that_has_moved_keeps_its_offset_when_the_mirror_is_created_again() {
     let Pair { old, new, .. } = &mut start_pair().await;
     new.commit_at("billing", "t", 2).await;
     new.delete_mirror().await;
@@ -140,7 +140,27 @@ async fn an_adopted_topic_advances_own_commits_in_every_checkpoint_and_lowers_no
     assert_eq!(new.billing_offsets().await, [2]);
     old.produce("t", 0, &["c"]).await;
     old.commit_at("billing", "t", 3).await;
-    new.await_offset("billing", 3).await;
+    new.await_mirror_finding(FindingReason::MirrorGroupConflict)
+        .await;
+    assert_eq!(new.billing_offsets().await, [2]);
+}
+
+#[tokio::test]
+async fn an_adoption_lowers_offsets_beyond_its_end_also_in_groups_that_the_source_lacks() {
+    let Pair { old, new, .. } = &mut start_pair().await;
+    new.promote(true).await;
+    new.delete_mirror().await;
+    new.produce("t", 0, &["c", "d", "e"]).await;
+    for (group, offset) in [("billing", 4), ("late", 4), ("slow", 1)] {
+        old.commit_at(group, "t", offset).await;
+    }
+    old.set_read_only(true).await.unwrap();
+    old.create_mirror(everything()).await.unwrap();
+    old.await_state(MirrorState::Mirroring).await;
+    for (group, offset) in [("billing", 1), ("late", 2), ("slow", 1)] {
+        old.await_offset(group, offset).await;
+    }
+    assert_eq!(old.promote(false).await.blockers, [""; 0]);
 }
 
 #[tokio::test]
