@@ -37,12 +37,16 @@ fn a_source_passes_until_it_is_unreachable() {
         let passed = report["passed"].as_array().unwrap();
         assert!(passed.contains(&json!(name)), "{report:#}");
     }
-    // This source has Headwater's defaults, except for its tier. So no other setting is reported.
+    // The quickstart differs from Headwater's defaults in these settings, and no other is reported.
     let findings = report["findings"].as_array().unwrap().iter();
-    for finding in findings.filter(|it| it["check"] == "settings") {
-        let message = finding["message"].as_str().unwrap();
-        assert!(message.contains("set tier.url"), "{report:#}");
-    }
+    let settings = findings.filter(|it| it["check"] == "settings");
+    let keys = settings.filter_map(|it| it["message"].as_str()?.split('=').next());
+    let expected = [
+        "group.initial.rebalance.delay.ms",
+        "remote.log.storage.system.enable",
+        "remote.storage.enable",
+    ];
+    assert_eq!(Vec::from_iter(keys), expected, "{report:#}");
     // The partition sizes that this source reports leave out its tier, so the command cannot
     // estimate the copy time.
     let last = report["findings"].as_array().unwrap().last().unwrap();
