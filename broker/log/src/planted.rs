@@ -256,6 +256,9 @@ pub enum Bug {
     MirrorAppendsAfterPromotion,
     /// A mirror's checkpoint replaces an offset that a client has committed.
     MirrorOverwritesCommit,
+    /// A mirror's checkpoint counts a partition as copied by its end offset alone, although its
+    /// records may differ from the source's.
+    MirrorTrustsOffsets,
     /// A queue confirms an acknowledgement before it is committed.
     QueueRespondsBeforeCommit,
     /// A queue marks a failed record as done, although the record was not written to the

@@ -99,6 +99,7 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::ReadOnlyWritesMarker, Mirrors, 50),
     (Bug::MirrorAppendsAfterPromotion, Mirrors, 81),
     (Bug::MirrorOverwritesCommit, Mirrors, 41),
+    (Bug::MirrorTrustsOffsets, Mirrors, 1),
     (Bug::QueueRespondsBeforeCommit, Queues, 79_320_475_653),
     (Bug::QueueDoneBeforeDeadLetter, Queues, 2),
     (Bug::QueueRewriteForgetsRanges, Queues, 3),

@@ -63,7 +63,7 @@ pub(super) struct Checker {
     pub(super) rejected_topics: BTreeSet<TopicId>,
     /// The start and end of each allocated block of producer ids.
     pub(super) producer_id_blocks: BTreeMap<i64, i64>,
-    histories: BTreeMap<PartitionKey, History>,
+    pub(super) histories: BTreeMap<PartitionKey, History>,
     progress: Progress,
     health: Health,
     pub(super) counts: Counts,

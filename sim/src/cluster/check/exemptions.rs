@@ -20,6 +20,7 @@ pub(in crate::cluster) enum Exemption {
     ProducerStateLost,
     RewoundGroup,
     SurvivorsUncommittedTail,
+    UnnoticedDivergence,
     UnrecordedLoss,
     ValueReplacedByLostRecord,
 }

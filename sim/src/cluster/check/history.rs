@@ -103,7 +103,7 @@ pub(in crate::cluster) struct History {
     pub(super) destroyed: Vec<Range<Offset>>,
     /// Records below this offset may have been deleted.
     pub(in crate::cluster) deletable_end: Offset,
-    pub(super) highest_log_start: Offset,
+    pub(in crate::cluster) highest_log_start: Offset,
     /// The epoch and log start of the last successful request to delete records.
     pub(super) deletion: (LeaderEpoch, Offset),
     /// Whether the metadata must have recorded the request in `deletion`. A recorded deletion must

@@ -19,10 +19,12 @@ use crate::cluster::simulation::Simulation;
 #[derive(Default)]
 pub(super) struct TopicFacts {
     pub(super) source_name: String,
-    source_id: Option<TopicId>,
+    pub(super) source_id: Option<TopicId>,
     /// The number of times that the source topic had been truncated or recreated when the copy
     /// began. A higher count later means that the copy may have diverged.
     former_count: usize,
+    /// The topic that this one has replaced in a reversal.
+    pub(super) predecessor: Option<TopicId>,
     was_writable: bool,
     /// Whether the topic was linked to its source again, by an adoption or a restore, after it had
     /// been writable.
@@ -41,6 +43,14 @@ impl Simulation {
             return;
         };
         for topic in image.topics() {
+            if let Some(replacement) = &topic.replacement
+                && let Some((name, _)) = world.drill.topics.iter().find(|it| it.1.id == topic.id)
+            {
+                let successor = world.topics.entry(replacement.successor).or_default();
+                (*name).clone_into(&mut successor.source_name);
+                successor.source_id = world.source.topics[*name].id;
+                successor.predecessor = Some(topic.id);
+            }
             let is_new = !world.topics.contains_key(&topic.id);
             let first_link = world.proposed_links.get(&topic.id).filter(|_| is_new);
             if let Some(link) = topic.link.as_deref().or(first_link) {
@@ -100,6 +110,8 @@ impl Simulation {
         key: PartitionKey,
         from: Offset,
     ) -> Option<()> {
+        self.mirrors.as_ref()?.topics.get(&TopicId(key.topic))?;
+        let inherited_start = self.inherited_start(key);
         let world = self.mirrors.as_mut()?;
         let facts = world.topics.get_mut(&TopicId(key.topic))?;
         let logs = world
@@ -142,6 +154,9 @@ impl Simulation {
                 "the producer of the mirrored {offset} in {key:?}"
             );
             let offsets = offset..header.end_offset();
+            if header.is_filler() && offsets.end <= inherited_start {
+                continue;
+            }
             let records = records_of(batch);
             let mut origins = logs
                 .iter()
@@ -169,13 +184,14 @@ impl Simulation {
     }
 
     pub(super) fn allow_mirrored_start(&mut self, key: PartitionKey, start: Offset) {
+        let inherited_start = self.inherited_start(key);
         let world = self.mirror_world();
         let facts = &world.topics[&TopicId(key.topic)];
         let logs = world
             .source
             .logs(&facts.source_name, facts.source_id, key.index);
         assert!(
-            logs.iter().any(|log| start <= log.start),
+            start <= inherited_start || logs.iter().any(|log| start <= log.start),
             "the mirror deletes {key:?} up to {start}, which the source keeps"
         );
         let history = self.check.history(key);

@@ -50,8 +50,12 @@ const REQUEST_RATES_MAX: &[(MirrorFault, u64)] = &[
 pub(super) struct Faults(BTreeMap<MirrorFault, u64>);
 
 impl Faults {
-    pub(super) fn random(rng: &mut Rng) -> Faults {
-        let rate = |&(fault, max): &(MirrorFault, u64)| (fault, rng.below(2) * rng.within(1, max));
+    /// In a drill, the source must keep its records, because the checks look for them there.
+    pub(super) fn random(has_drill: bool, rng: &mut Rng) -> Faults {
+        let rate = |&(fault, max): &(MirrorFault, u64)| match fault {
+            MirrorFault::SourceTruncated | MirrorFault::SourceRecreated if has_drill => (fault, 0),
+            _ => (fault, rng.below(2) * rng.within(1, max)),
+        };
         Faults(
             PERIODIC_RATES_MAX
                 .iter()

@@ -7,9 +7,11 @@ use async_trait::async_trait;
 use futures::FutureExt as _;
 use futures::channel::oneshot;
 use futures::future::{BoxFuture, Either, join_all, select};
-use headwater_core::group::{CommitMirrored, Request, Response};
+use headwater_core::group::{CommitMirrored, GroupKind, GroupSummary, Request, Response};
 use headwater_core::ids::{BrokerId, Revision, TopicId};
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Command, Image, Mirror};
+use headwater_core::names::GroupKey;
 use headwater_core::node::ProposalError;
 use headwater_core::replica::Rejection;
 use headwater_log::{Now, PartitionKey};
@@ -17,7 +19,7 @@ use headwater_mirror::source::{Memory, Source};
 use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError, MirroredOffset};
 use headwater_record::{Batch, Offset};
 
-use super::source::SourceClient;
+use super::source::{EARLY_GROUP, JOB_GROUP, QUEUE, SourceClient};
 use super::{NAMESPACE, Runtime, SPEEDUP};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::{Leaders, ProcessId};
@@ -47,6 +49,7 @@ pub(super) enum Submission {
 pub(super) struct SimHost {
     pub(super) runtime: Runtime,
     pub(super) process: ProcessId,
+    pub(super) has_tier: bool,
     pub(super) published: Arc<Mutex<Published>>,
     pub(super) submissions: Arc<Mutex<Vec<(PartitionKey, Submission)>>>,
     /// Set during a planned promotion. It holds the source's `version` from the start of the
@@ -139,6 +142,10 @@ impl Host for SimHost {
         lock(&self.published).image.clone()
     }
 
+    fn has_tier(&self) -> bool {
+        self.has_tier
+    }
+
     fn new_topic_id(&self) -> TopicId {
         TopicId(self.runtime.random(|rng| rng.uuid()))
     }
@@ -209,11 +216,59 @@ impl Host for SimHost {
             self.call(move |simulation, id| {
                 let target = simulation.reach_broker(id, broker)?;
                 let process = simulation.mirror_process(target)?;
-                Some(process.mirrors.report(&process.host, &mirror, &topics))
+                let report = process.mirrors.report(&process.host, &mirror, &topics);
+                simulation.observe_report(&report);
+                Some(report)
             })
         };
         let requests: Vec<_> = self.image().brokers().map(|it| request(it.id)).collect();
         join_all(requests).await.into_iter().flatten().collect()
+    }
+
+    async fn call_queue(
+        &self,
+        key: &GroupKey,
+        request: Request,
+    ) -> Result<Option<Response>, MirrorError> {
+        use headwater_core::group::Rejection;
+        let name = key.name().to_owned();
+        let response = self
+            .request(move |simulation, id| simulation.send_to_mirrored_group(id, &name, request));
+        match response.await? {
+            Err(Rejection::GroupNotFound { .. }) => Ok(None),
+            response => response.map(Some).map_err(local),
+        }
+    }
+
+    async fn queue_keys(&self) -> Result<Vec<GroupKey>, MirrorError> {
+        let groups = self.local_groups().await?.into_iter();
+        let queues = groups.filter(|it| it.kind == GroupKind::Queue);
+        Ok(queues.map(|it| it.key).collect())
+    }
+
+    async fn local_groups(&self) -> Result<Vec<GroupSummary>, MirrorError> {
+        let mut groups = Vec::new();
+        if self.image().groups_topic().is_none() {
+            return Ok(groups);
+        }
+        let list =
+            |index| self.request(move |simulation, id| simulation.list_for_mirror(id, index));
+        for response in join_all((0..GROUPS_TOPIC_PARTITIONS).map(list)).await {
+            if let Response::Groups(page) = response?.map_err(local)? {
+                groups.extend(page.into_iter().map(|it| it.summary));
+            }
+        }
+        // The groups of the other workloads use no mirrored topic.
+        groups.retain(|it| [JOB_GROUP, EARLY_GROUP, QUEUE].contains(&it.key.name()));
+        Ok(groups)
+    }
+
+    async fn call_group(
+        &self,
+        group: &GroupKey,
+        request: Request,
+    ) -> Result<Response, MirrorError> {
+        self.request_group(group.name(), request).await
     }
 
     async fn commit_offsets(

@@ -4,12 +4,17 @@
 //! compares their histories with the records that the source has committed.
 
 mod check;
+mod divergence;
+mod drill;
 mod faults;
 mod host;
+mod inventory;
 mod offsets;
 mod operator;
 mod process;
+mod readers;
 mod recovery;
+mod reversal;
 mod source;
 
 use std::collections::BTreeMap;
@@ -18,6 +23,8 @@ use headwater_core::ids::TopicId;
 use headwater_core::metadata::MirrorLink;
 
 use self::check::TopicFacts;
+use self::divergence::CopyingTimes;
+use self::drill::Drill;
 use self::faults::Faults;
 pub(super) use self::faults::MirrorFault;
 use self::offsets::OffsetFacts;
@@ -35,6 +42,8 @@ const MIRROR: &str = "old";
 const NAMESPACE: &str = "default";
 /// The monotonic clocks of the mirror's tasks run this many times faster than all other clocks.
 const SPEEDUP: u64 = 5;
+/// Seeds that are multiples of this number run the [`drill`], unless they have disasters.
+const DRILL_SEED_INTERVAL: u64 = 3;
 
 type Runtime = runtime::Runtime<Faults>;
 
@@ -51,19 +60,26 @@ pub(super) struct MirrorWorld {
     /// link.
     proposed_links: BTreeMap<TopicId, MirrorLink>,
     offsets: OffsetFacts,
+    copying_times: CopyingTimes,
+    drill: Drill,
 }
 
 impl MirrorWorld {
     pub(super) fn for_seed(seed: u64, scenario: &Scenario) -> MirrorWorld {
         let mut rng = Rng::new(!seed.reverse_bits());
         let source = SourceCluster::new(scenario, Rng::new(rng.bits()));
-        let operator = Operator::new(scenario, &mut rng);
-        let faults = Faults::random(&mut rng);
+        let has_drill = seed.is_multiple_of(DRILL_SEED_INTERVAL) && !scenario.has_disasters;
+        let operator = Operator::new(scenario, has_drill, &mut rng);
+        let faults = Faults::random(has_drill, &mut rng);
         let runtime = Runtime::new(rng, faults);
         runtime.after(0, Simulation::step_source);
         runtime.after(1_000, Simulation::inject_source_faults);
         runtime.after(4_000, Simulation::operate_mirror);
         runtime.after(4_000, Simulation::use_mirrored_groups);
+        runtime.after(4_000, Simulation::inspect_mirrored_readers);
+        if has_drill {
+            runtime.after(4_000, Simulation::step_drill);
+        }
         MirrorWorld {
             runtime,
             source,
@@ -73,6 +89,8 @@ impl MirrorWorld {
             topics: BTreeMap::new(),
             proposed_links: BTreeMap::new(),
             offsets: OffsetFacts::default(),
+            copying_times: CopyingTimes::default(),
+            drill: Drill::default(),
         }
     }
 

@@ -7,6 +7,7 @@ use headwater_mirror::{Host as _, PromoteRequest, promote, set_paused, verify};
 
 use super::MIRROR;
 use super::host::SimHost;
+use super::inventory::check_inventory;
 use super::offsets::local_topic;
 use super::source::{INPUT, OUTPUT};
 use crate::cluster::machine::MachineId;
@@ -34,7 +35,7 @@ pub(super) enum Operation {
 pub(super) struct Operator {
     operations: Vec<Operation>,
     /// The mirror's topics stay read-only until this time.
-    cutover_ms: u64,
+    pub(super) cutover_ms: u64,
     promotion: Operation,
     /// Whether a forced promotion waits for the mirror's next append. That append then stalls, so
     /// that the promotion overtakes it.
@@ -44,7 +45,7 @@ pub(super) struct Operator {
 }
 
 impl Operator {
-    pub(super) fn new(scenario: &Scenario, rng: &mut Rng) -> Operator {
+    pub(super) fn new(scenario: &Scenario, has_drill: bool, rng: &mut Rng) -> Operator {
         let mut operations = vec![
             Operation::Pause,
             Operation::DryRun,
@@ -54,9 +55,15 @@ impl Operator {
         operations.retain(|_| rng.below(5) < 2);
         operations.extend([Operation::Resume, Operation::Verify].repeat(3));
         let cluster_count = if scenario.has_disasters { 3 } else { 1 };
+        let mut cutover_ms_max = cluster_count * scenario.duration_ms + 10_000;
+        if has_drill {
+            // The drill starts with an early promotion, and needs time for its other steps.
+            operations.retain(|it| *it != Operation::Delete);
+            cutover_ms_max = 20_000;
+        }
         Operator {
             operations,
-            cutover_ms: rng.within(15_000, cluster_count * scenario.duration_ms + 10_000),
+            cutover_ms: rng.within(15_000, cutover_ms_max),
             promotion: *rng.choose(&[Operation::PromoteAsPlanned, Operation::PromoteWithLoss]),
             awaits_append: false,
             last_task: None,
@@ -70,23 +77,16 @@ impl Simulation {
         runtime.after(runtime.within(50, 3_000), Simulation::operate_mirror);
         let Some(id) = self
             .random_accepting_machine()
-            .filter(|_| self.phase == Phase::Faults)
+            .filter(|_| self.phase == Phase::Faults && !self.is_drill_in_control())
         else {
             return;
         };
         let is_due = self.mirror_world().operator.cutover_ms <= self.now_ms;
         self.make_topics_writable(id, is_due);
         if self.check.image.mirror(MIRROR).is_err() {
-            let all = NameFilter {
-                include: vec!["*".to_owned()],
-                exclude: Vec::new(),
-            };
             let config = MirrorConfig {
-                source: MIRROR.to_owned(),
-                topics: all.clone(),
-                groups: all,
                 bytes_per_second_max: (runtime.within(0, 4) == 0).then_some(1_000),
-                ..MirrorConfig::default()
+                ..mirror_config()
             };
             return self.submit_command(
                 id,
@@ -196,10 +196,39 @@ impl Simulation {
     }
 }
 
+/// Returns the configuration of a mirror that selects all topics and groups.
+pub(super) fn mirror_config() -> MirrorConfig {
+    let all = NameFilter {
+        include: vec!["*".to_owned()],
+        exclude: Vec::new(),
+    };
+    MirrorConfig {
+        source: MIRROR.to_owned(),
+        topics: all.clone(),
+        groups: all,
+        ..MirrorConfig::default()
+    }
+}
+
 async fn run_promotion(host: SimHost, request: PromoteRequest) {
-    let blockers = promote(&host, MIRROR, &request).await.map(|it| it.blockers);
+    let image = host.image();
+    let links = image.linked_topics(MIRROR).filter(|it| !it.1.is_promoted());
+    let names = links.map(|(_, link)| link.source_name.clone());
+    let is_selected = |name: &String| request.topics.is_empty() || request.topics.contains(name);
+    let topics = names.filter(is_selected).collect();
+    let result = promote(&host, MIRROR, &request).await;
+    if let Ok(promotion) = &result
+        && promotion.blockers.is_empty()
+        && !request.validate_only
+    {
+        check_inventory(&host, topics, promotion.inventory.clone()).await;
+    }
+    let blockers = result.map(|it| it.blockers);
     host.runtime.after(0, move |simulation| {
         simulation.note(format_args!("{request:?} returns {blockers:?}"));
+        if let Ok(blockers) = &blockers {
+            simulation.exclude_blocking_groups(blockers);
+        }
         simulation.check.counts.count(match blockers {
             Err(_) => "mirrors: requests to promote that failed",
             Ok(blockers) if !blockers.is_empty() => {

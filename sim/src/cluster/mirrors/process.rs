@@ -55,6 +55,7 @@ impl Simulation {
         let host = SimHost {
             runtime: self.mirrors.as_ref()?.runtime.clone(),
             process: self.process(id)?.id,
+            has_tier: self.tier.is_some(),
             published: Arc::new(Mutex::new(self.publish_to_mirror(id)?)),
             submissions: Arc::default(),
             cutover_version: None,
@@ -231,6 +232,7 @@ impl Simulation {
                     links.insert(topic.id, link.clone());
                     self.randomize_local_settings(&mut topic.config);
                 }
+                MirrorChange::DeleteReplaced(delete) => _ = self.check_saved_records(delete.id),
                 MirrorChange::SetLinks { updates } if is_cutover => {
                     for update in updates {
                         self.check_planned_promotion(update);

@@ -25,6 +25,9 @@ impl Simulation {
         {
             return Err("an operation of the mirror has not returned".to_owned());
         }
+        if self.is_drill_in_control() {
+            return Err("the drill has not reversed the mirror".to_owned());
+        }
         let id = self
             .random_accepting_machine()
             .ok_or("no broker responds")?;

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use headwater_core::metadata::QueueSettings;
 use headwater_mirror::source::{
-    FetchRequest, FetchResponse, NodeId, Position, Source, SourceAcl, SourceError, SourceMetadata,
-    SourceOffset, SourcePartition, SourceSetting, SourceTopic,
+    FetchRequest, FetchResponse, NodeId, Position, QueueStarts, Source, SourceAcl, SourceError,
+    SourceMetadata, SourceOffset, SourcePartition, SourceQueue, SourceSetting, SourceTopic,
 };
 use headwater_record::Offset;
 
-use super::{EARLY_GROUP, INPUT, JOB_GROUP, SourceCluster, SourceLog, Topic};
+use super::{EARLY_GROUP, INPUT, JOB_GROUP, QUEUE, SourceCluster, SourceLog, Topic};
 use crate::cluster::mirrors::{MirrorFault, Runtime, SPEEDUP};
 use crate::cluster::simulation::{Phase, Simulation};
 
@@ -134,6 +135,10 @@ impl Source for SourceClient {
             .await
     }
 
+    async fn check_group_visibility(&self) -> Result<(), SourceError> {
+        self.query(|_| ()).await
+    }
+
     async fn group_offsets(
         &self,
         groups: &[String],
@@ -162,6 +167,32 @@ impl Source for SourceClient {
             has_members.then(|| [INPUT.to_owned()].into());
             groups.len()
         ])
+    }
+
+    async fn queue_ids(&self) -> Result<Vec<String>, SourceError> {
+        self.query(|source| Vec::from_iter(source.has_queue.then(|| QUEUE.to_owned())))
+            .await
+    }
+
+    async fn queues(
+        &self,
+        ids: &[String],
+    ) -> Result<Vec<Result<SourceQueue, SourceError>>, SourceError> {
+        let describe = |simulation: &mut Simulation| {
+            let start = simulation.mirror_world().source.job.map(|it| (0, it.input));
+            let delivery_limit = SourceSetting {
+                key: QueueSettings::DELIVERY_LIMIT.to_owned(),
+                value: "3".to_owned(),
+                is_override: true,
+            };
+            SourceQueue {
+                starts: [(INPUT.to_owned(), start.into_iter().collect())].into(),
+                settings: Ok(vec![delivery_limit]),
+                redrive_starts: Ok(QueueStarts::new()),
+                has_workers: !simulation.is_source_stopped(),
+            }
+        };
+        Ok(vec![Ok(self.request(describe).await?); ids.len()])
     }
 
     async fn acls(&self) -> Result<Vec<SourceAcl>, SourceError> {

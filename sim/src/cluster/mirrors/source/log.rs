@@ -184,11 +184,14 @@ impl SourceLog {
         })
     }
 
-    /// Returns a copy of this log without its last few batches, as a lagging replica would have it.
+    /// Returns a copy of this log without its last batches, as a lagging replica would have it.
+    /// After a deep truncation, the log stays shorter than its copy while the job commits again.
     pub(super) fn truncated(&self, rng: &mut Rng) -> Option<SourceLog> {
-        let earlier = self.boundaries.iter().rev().filter(|it| **it < self.end);
-        let end = *earlier.take(rng.within(1, 4) as usize).last()?;
-        let mut log = (end > self.start.max(self.first_dirty_offset)).then(|| self.clone())?;
+        let ends = self.start.max(self.first_dirty_offset).plus(1)..self.end;
+        let earlier = self.boundaries.iter().rev().filter(|it| ends.contains(it));
+        let depth_max = *rng.choose(&[4, 40]);
+        let end = *earlier.take(rng.within(1, depth_max) as usize).last()?;
+        let mut log = self.clone();
         log.end = end;
         log.open.clear();
         log.batches.retain(|batch_end, _| *batch_end <= end);

@@ -2,16 +2,18 @@
 
 mod client;
 mod log;
+mod standby;
 mod workload;
 
 use std::collections::BTreeMap;
 
 use headwater_core::ids::TopicId;
 use headwater_mirror::source::NodeId;
-use headwater_record::Offset;
+use headwater_record::{Offset, Record};
 
 pub(super) use self::client::SourceClient;
 pub(super) use self::log::SourceLog;
+pub(super) use self::standby::Copied;
 use self::workload::Workload;
 use super::MirrorFault;
 use crate::cluster::scenario::Scenario;
@@ -25,6 +27,8 @@ pub(super) const JOB_GROUP: &str = "job";
 /// to the Headwater cluster before the promotion and commits there. The mirror must not overwrite
 /// those commits.
 pub(super) const EARLY_GROUP: &str = "early";
+/// A queue of `INPUT`. Its start offset is the job's committed offset.
+pub(super) const QUEUE: &str = "workers";
 
 const BROKER_COUNT: u64 = 2;
 const PARTITIONS_MAX: usize = 2;
@@ -36,6 +40,11 @@ pub(super) struct SourceCluster {
     former_topics: Vec<(String, Topic)>,
     /// The job's committed offset.
     pub(super) job: Option<JobOffset>,
+    /// Every commit of the job, also those that a fault has undone.
+    pub(super) job_commits: Vec<JobCommit>,
+    job_paused_until_ms: u64,
+    /// Whether the queue exists. It does once this cluster has the feature level to copy it.
+    pub(super) has_queue: bool,
     workload: Workload,
     /// Counts the changes of records, offsets and settings.
     pub(super) version: u64,
@@ -55,6 +64,24 @@ pub(super) struct JobOffset {
     /// The offset in the output topic up to which the job has written the results of all consumed
     /// input. The job also stores it as the metadata of its committed offset.
     pub(super) output_end: Offset,
+}
+
+#[derive(Clone)]
+pub(super) struct JobCommit {
+    pub(super) offset: JobOffset,
+    pub(super) time_ms: u64,
+    /// The job's last record in each topic that is not compacted.
+    pub(super) passed: Vec<PassedRecord>,
+}
+
+/// A record that the job has read or written before a commit.
+#[derive(Clone, Debug)]
+pub(super) struct PassedRecord {
+    pub(super) topic: &'static str,
+    /// The number of the topic's truncations and recreations before the commit.
+    pub(super) former_count: usize,
+    pub(super) offset: Offset,
+    pub(super) record: Record,
 }
 
 #[derive(Clone)]
@@ -102,6 +129,9 @@ impl SourceCluster {
             topics: topics.into(),
             former_topics: Vec::new(),
             job: None,
+            job_commits: Vec::new(),
+            job_paused_until_ms: 0,
+            has_queue: false,
             workload: Workload::new(&mut rng),
             version: 0,
             stopped_until_ms: 0,

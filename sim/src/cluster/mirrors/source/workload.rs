@@ -2,11 +2,12 @@
 //! `OUTPUT`.
 
 use bytes::Bytes;
+use headwater_core::metadata::GAPS_LEVEL;
 use headwater_record::{
     BatchBuilder, Compression, Header, ProducerIdentity, Record, TransactionOutcome,
 };
 
-use super::{INPUT, JobOffset, OUTPUT, SourceCluster, SourceLog};
+use super::{INPUT, JobCommit, JobOffset, OUTPUT, PassedRecord, SourceCluster, SourceLog};
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::simulation::{Phase, Simulation};
 use crate::rng::Rng;
@@ -51,6 +52,9 @@ impl Simulation {
             source.rng.within(1, source.workload.interval_ms_max),
             Simulation::step_source,
         );
+        let has_queue = self.check.image.feature_level() >= GAPS_LEVEL;
+        source.version += u64::from(source.has_queue != has_queue);
+        source.has_queue = has_queue;
         if is_stopped {
             return source.end_transactions(self.now_ms);
         }
@@ -104,6 +108,7 @@ impl SourceCluster {
                 );
             }
             (14, _) => self.end_transactions(now_ms),
+            _ if now_ms < self.job_paused_until_ms => {}
             _ => self.step_job(now_ms),
         }
     }
@@ -118,6 +123,7 @@ impl SourceCluster {
                 TransactionOutcome::Commit,
                 wall_ms(now_ms),
             );
+            self.record_commit(pending, now_ms);
         } else {
             self.write(OUTPUT, 0, Some(JOB_PRODUCER), now_ms);
             self.workload.pending = Some(JobOffset {
@@ -125,6 +131,26 @@ impl SourceCluster {
                 output_end: self.topics[OUTPUT].logs[0].end,
             });
         }
+    }
+
+    fn record_commit(&mut self, offset: JobOffset, time_ms: u64) {
+        let last_before = |(name, end)| {
+            let topic = Some(&self.topics[name]).filter(|it| it.delete_retention_ms.is_none())?;
+            let (&offset, record) = topic.logs[0].committed.range(..end).next_back()?;
+            Some(PassedRecord {
+                topic: name,
+                former_count: self.former_count(name),
+                offset,
+                record: record.clone(),
+            })
+        };
+        let ends = [(INPUT, offset.input), (OUTPUT, offset.output_end)];
+        let passed = ends.into_iter().filter_map(last_before).collect();
+        self.job_commits.push(JobCommit {
+            offset,
+            time_ms,
+            passed,
+        });
     }
 
     pub(super) fn restart_job(&mut self) {
