@@ -144,7 +144,7 @@ fn a_forced_promotion_names_a_topic_that_was_never_copied() {
     // A topic that is created later is found by a later search than the one that stored `audit`.
     pair.source.run("topic create later -p 1");
     pair.await_description("the next search has run", |it| {
-        it["topics"][1]["state"] == "mirroring"
+        it["topics"][0]["source_topic"] == "later" && it["topics"][0]["state"] == "mirroring"
     });
     pair.source.kill();
     restart(&mut pair.copy);
