@@ -3,12 +3,11 @@
 use headwater_record::Offset;
 
 use crate::group::limits::METADATA_BYTES_MAX;
-use crate::group::testing::{Consumer, join, offset, partition};
+use crate::group::testing::{Consumer, join, offset, partition, topic_id};
 use crate::group::topology::ReadOnly;
 use crate::group::*;
 use crate::groups_topic::testing::Harness;
 use crate::ids::Revision;
-use crate::metadata::testing::topic_id;
 use crate::names::TransactionalId;
 use crate::transaction::Serial;
 
