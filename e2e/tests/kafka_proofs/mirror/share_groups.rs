@@ -28,6 +28,10 @@ fn a_share_group_keeps_its_settings_and_its_backlog() {
     kcat(old, "-P -t jobs", &lines(0..6));
     let mut worker = start_kafka_tool(old, CONSUMER);
     worker.wait_until("the jobs are done", |it| it.read("stdout") == lines(0..6));
+    // Kafka stores the start offset from before its last acknowledgement. This job makes that
+    // offset 6, and is therefore delivered again after the switch.
+    kcat(old, "-P -t jobs", &lines(6..7));
+    worker.wait_until("it is done too", |it| it.read("stdout") == lines(0..7));
 
     let sources = Sources::new(old);
     let cluster = Headwater::start(&[&sources.setting()]);
@@ -43,7 +47,7 @@ fn a_share_group_keeps_its_settings_and_its_backlog() {
         })
     });
     worker.stop();
-    kcat(old, "-P -t jobs", &lines(6..10));
+    kcat(old, "-P -t jobs", &lines(7..10));
     broker.run("mirror describe old --wait");
     promote(broker);
     drop(kafka);

@@ -107,7 +107,7 @@ async fn a_copy_replaces_a_local_position_keeps_early_work_and_follows_a_reset()
     let (source, sources) = start_with_queue().await;
     let copy = start_copy(&sources, &[]).await;
     await_start(&copy, "", "q", 2).await;
-    reset(&copy, latest()).await;
+    reset(&copy, headwater_api_tests::offset(6)).await;
     await_start(&copy, "", "q", 2).await;
 
     let early = copy.pull("q", 3).await;
@@ -199,7 +199,7 @@ async fn a_queue_does_not_pass_a_dead_letter_that_is_not_copied() {
 async fn after_a_reversal_no_queue_skips_the_records_that_replace_uncopied_ones() {
     let new_sources = Sources::empty();
     let (mut old, old_sources) = start_source(&[new_sources.setting()]).await;
-    let topic_id = old.create("t", 1).await.id;
+    let topic_id = old.create("t", 1).await.topic_id;
     old.declare_q().await;
     old.declare("own", &["t"], <_>::default()).await.unwrap();
     old.produce("t", 0, &["a", "b"]).await;
