@@ -127,8 +127,8 @@ fn check_fetch_versions(connection: &Connection) -> Result<(), CallError> {
         "its versions are those of Azure Event Hubs, which is not supported as a source; move \
          the topics with MirrorMaker 2"
     } else {
-        "it is not Apache Kafka, and is not supported as a source; move the topics with \
-         MirrorMaker 2"
+        "it is not Apache Kafka, and a source needs the requests of Kafka 2.3; use a release that \
+         has them, or move the topics with MirrorMaker 2"
     };
     Err(unavailable(format!(
         "the broker lacks version {FETCH_MIN} of Fetch; {remedy}"

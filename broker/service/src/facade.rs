@@ -65,8 +65,10 @@ use headwater_core::names::TopicName;
 use headwater_core::node::Session;
 use headwater_core::security::Tenants;
 use headwater_log::{Now, ProducerMemory};
+pub use headwater_mirror::PartitionName as MirrorPartitionName;
 pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
+pub use mirror::credential_provider;
 pub use nearest::nearest_follower;
 pub use produce::{
     CompleteRequest, PartResult, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords,

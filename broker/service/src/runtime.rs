@@ -18,17 +18,6 @@ pub mod metrics;
 pub mod net;
 pub mod platform;
 pub mod secret;
-#[cfg(feature = "clouds")]
-mod source_credentials;
 pub mod task;
 pub mod thread;
 pub mod tls;
-
-/// Returns the provider of tokens and AWS credentials for one mirror source, if this build has one.
-pub fn credential_provider()
--> Option<std::sync::Arc<dyn headwater_kafka_client::CredentialProvider>> {
-    #[cfg(feature = "clouds")]
-    return Some(std::sync::Arc::<source_credentials::Provider>::default());
-    #[cfg(not(feature = "clouds"))]
-    None
-}

@@ -1,15 +1,20 @@
 //! Authorises the operations on mirrors and read-only topics. `headwater-mirror` carries them out.
 
+#[cfg(feature = "clouds")]
+mod credentials;
 mod host;
 mod responses;
 mod reverse;
 mod unconfigured;
+
+use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
 use headwater_boxed::boxed;
 use headwater_core::limits::{MIRROR_PATTERNS_MAX, MIRROR_TEXT_BYTES_MAX};
 use headwater_core::metadata::{Applied, Command, MirrorChange, MirrorConfig, Rejected};
 use headwater_core::security::Owner;
+use headwater_kafka_client::CredentialProvider;
 use headwater_mirror::PartitionName as MirrorPartitionName;
 use headwater_mirror::{MirrorError, PromoteRequest};
 use headwater_proto::v1;
@@ -22,6 +27,14 @@ use super::admin::preview;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{MIRROR_PROMOTIONS_MAX, MIRROR_VERIFICATIONS_MAX};
+
+/// Returns the provider of tokens and AWS credentials for one source, if this build has one.
+pub fn credential_provider() -> Option<Arc<dyn CredentialProvider>> {
+    #[cfg(feature = "clouds")]
+    return Some(Arc::<credentials::Provider>::default());
+    #[cfg(not(feature = "clouds"))]
+    None
+}
 
 /// Limits the operations that may read whole partitions. Further ones wait.
 pub(super) struct MirrorPermits {

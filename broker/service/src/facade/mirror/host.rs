@@ -153,7 +153,7 @@ impl Host for MirrorHost<'_> {
             async move { Arc::new(budget.take(bytes).await) as Memory }.boxed()
         };
         let source = KafkaSource::new(file, mirror.source_cluster.clone(), Arc::new(reserve));
-        Arc::new(source.with_provider(crate::runtime::credential_provider()))
+        Arc::new(source.with_provider(super::credential_provider()))
     }
 
     fn leader_state(&self, key: PartitionKey) -> Option<LeaderState> {

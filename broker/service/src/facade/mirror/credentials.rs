@@ -89,7 +89,7 @@ impl CredentialProvider for Provider {
 async fn client(ca: Option<&Pem>) -> Result<Client, String> {
     let roots = ca.map(|it| Certificate::from_pem_bundle(it.text().as_bytes()));
     let roots = roots.transpose().map_err(describe)?;
-    let built = spawn_blocking(|| super::http::client(roots)).await;
+    let built = spawn_blocking(|| crate::runtime::http::client(roots)).await;
     built.map_err(|it| it.to_string())?.map_err(describe)
 }
 
