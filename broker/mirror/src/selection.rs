@@ -17,7 +17,14 @@ pub fn selects_topic(filter: &NameFilter, name: &str, topic: &SourceTopic) -> bo
         patterns.any(|it| it.starts_with(prefix) && matches_pattern(it, name))
     };
     let prefix = SERVICE_PREFIXES.into_iter().find(|it| name.starts_with(it));
-    !topic.is_internal && filter.matches(name) && prefix.is_none_or(is_named)
+    !topic.is_internal && !is_replaced(name) && filter.matches(name) && prefix.is_none_or(is_named)
+}
+
+/// Whether this is the name that a reversal gives to a replaced topic. Such a topic has records that
+/// its cluster is about to remove, so no mirror copies it.
+fn is_replaced(name: &str) -> bool {
+    let id = name.rsplit_once(".replaced-").map_or("", |(_, id)| id);
+    id.len() == 32 && id.bytes().all(|it| it.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -34,6 +41,8 @@ mod tests {
         for (pattern, name, expected) in [
             ("*", "orders", true),
             ("*", "_schemas", true),
+            ("*", "parts.replaced-2024", true),
+            ("*", "t.replaced-8f9476449a854d57af6d75c1f734cbf9", false),
             ("*", "__amazon_msk_canary", false),
             ("*canary", "__amazon_msk_canary", false),
             ("*", "_redpanda.audit_log", false),

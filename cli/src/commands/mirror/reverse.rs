@@ -103,7 +103,7 @@ async fn reverse(
     let name = &args.name;
     let directory = Directory::open(&args.save)?;
     clusters.create_idle_mirror(name, session).await?;
-    // The old mirror would copy the replaced topics, which appear under new names.
+    // The old mirror would go on copying, and would take each successor for a recreated topic.
     let paused = new_admin.pause_mirror(old_name, &[]).await;
     paused.map_err(failed("pause", old_name))?;
     let old_mirror = get(new_admin, old_name).await?;

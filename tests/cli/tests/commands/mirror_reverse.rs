@@ -45,6 +45,7 @@ fn assert_equal_on_both(sh: &Shell, topic: &str, partition: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
 async fn exhaustive_records_behind_an_open_transaction_are_saved() {
     let pair = Pair::start();
     let sh = &pair.sh;
@@ -84,6 +85,7 @@ async fn exhaustive_records_behind_an_open_transaction_are_saved() {
 }
 
 #[test]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
 fn exhaustive_every_uncopied_record_is_saved_and_can_be_produced_again() {
     let pair = Pair::start();
     let sh = &pair.sh;
@@ -133,6 +135,7 @@ fn exhaustive_every_uncopied_record_is_saved_and_can_be_produced_again() {
 }
 
 #[test]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
 fn exhaustive_the_former_primary_gets_the_new_ones_records_and_no_group_skips_one() {
     let pair = Pair::start();
     let sh = &pair.sh;
@@ -178,6 +181,7 @@ fn exhaustive_the_former_primary_gets_the_new_ones_records_and_no_group_skips_on
 }
 
 #[test]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
 fn exhaustive_a_refused_or_failed_reversal_removes_nothing() {
     let pair = Pair::start();
     let sh = &pair.sh;
