@@ -137,10 +137,11 @@ impl Connection {
         Ok((response, memory))
     }
 
-    fn has_qualified_group_ids(&self) -> bool {
+    pub(crate) fn has_qualified_group_ids(&self, api: ApiKey) -> bool {
+        let version = group_ids::confirmation_version(api);
         self.versions
             .iter()
-            .any(|it| it.api_key == CONFIRMATION_API_KEY)
+            .any(|it| it.api_key == CONFIRMATION_API_KEY && it.max_version >= version)
     }
 
     fn encode<C: Call>(
@@ -168,7 +169,7 @@ impl Connection {
             client_id: Some(Str::from_static(client_id)),
         };
         let mut request = call.to_request();
-        if !self.has_qualified_group_ids() {
+        if !self.has_qualified_group_ids(C::API) {
             group_ids::unqualify(&mut request)?;
         }
         let parts = request.write(&header);
@@ -185,7 +186,7 @@ impl Connection {
     ) -> Result<C::Response, CallError> {
         let response = Response::read(header, frame, list_bytes_max);
         let mut response = response.map_err(|it| malformed(C::API, it))?;
-        if !self.has_qualified_group_ids() {
+        if !self.has_qualified_group_ids(C::API) {
             group_ids::qualify(&mut response);
         }
         let (body, throttle_ms) = C::unpack(response);

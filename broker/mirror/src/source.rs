@@ -39,6 +39,10 @@ pub trait Source: Send + Sync {
     /// any broker fails.
     async fn groups(&self) -> Result<Vec<String>, SourceError>;
 
+    /// Succeeds only on proof that the source lists all of its groups and queues to this login. A
+    /// source omits the others without an error. [`SourceError::Denied`] names the remedy.
+    async fn check_group_visibility(&self) -> Result<(), SourceError>;
+
     /// Returns each group's committed offsets, in request order. A group may also have offsets in
     /// an open transaction. These are ignored, unless `requires_stable` is set: the group's result
     /// is then an error.
@@ -54,6 +58,15 @@ pub trait Source: Send + Sync {
         &self,
         groups: &[String],
     ) -> Result<Vec<Option<BTreeSet<String>>>, SourceError>;
+
+    /// Lists the queues, which Kafka calls share groups. Fails if the request to any broker fails.
+    async fn queue_ids(&self) -> Result<Vec<String>, SourceError>;
+
+    /// Returns one result per queue, in request order.
+    async fn queues(
+        &self,
+        ids: &[String],
+    ) -> Result<Vec<Result<SourceQueue, SourceError>>, SourceError>;
 
     async fn acls(&self) -> Result<Vec<SourceAcl>, SourceError>;
 }
@@ -152,7 +165,8 @@ pub enum Position {
 pub struct SourceSetting {
     pub key: String,
     pub value: String,
-    /// Whether the value is set on the topic, and not inherited from a default.
+    /// For a topic, whether the value is set on it, and not inherited. For a broker or a group,
+    /// whether it is not the source's built-in default.
     pub is_override: bool,
 }
 
@@ -164,6 +178,24 @@ pub struct SourceOffset {
     pub offset: Offset,
     pub metadata: String,
 }
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SourceQueue {
+    pub starts: QueueStarts,
+    /// The effective values. They need another permission than the rest.
+    pub settings: Result<Vec<SourceSetting>, SourceError>,
+    /// The first dead letter that no redrive has handled. Kafka has no redrives.
+    pub redrive_starts: Result<QueueStarts, SourceError>,
+    pub has_workers: bool,
+}
+
+/// A queue's topics, each with the oldest unfinished offset by partition. A partition in which the
+/// queue has not started has no entry.
+pub type QueueStarts = BTreeMap<String, BTreeMap<u32, Offset>>;
+
+/// A Headwater source reports a topic's namespace to a mirror as the value of this setting. The
+/// default namespace is empty.
+pub const NAMESPACE_KEY: &str = "headwater.namespace";
 
 /// An ACL, with the codes of Kafka's `DescribeAcls`.
 #[derive(Clone, PartialEq, Eq, Debug)]

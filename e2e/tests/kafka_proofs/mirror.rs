@@ -4,6 +4,7 @@ mod cutover;
 mod hidden_groups;
 mod records;
 mod security;
+mod share_groups;
 
 use headwater_e2e::{ApacheKafka, Broker, headwater};
 use headwater_wait::{Wait, observe};

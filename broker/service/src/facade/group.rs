@@ -90,8 +90,11 @@ impl Broker {
         self.prepare_route(route).await?;
         let may_change_queue = matches!(
             request,
-            Request::Queue(queue::Request::Subscribe(_) | queue::Request::Reset(_) | queue::Request::CopyStarts(_))
-                | Request::DeleteOffsets(_)
+            Request::Queue(
+                queue::Request::Subscribe(_)
+                    | queue::Request::Reset(_)
+                    | queue::Request::CopyStarts(_)
+            ) | Request::DeleteOffsets(_)
                 | Request::Delete
         );
         let query = CoordinatorRequest::Group(group.clone(), request);
@@ -219,7 +222,9 @@ impl Broker {
                 .all_groups(&principal, None, after.as_ref(), LIST_PAGE_SIZE_MAX)
                 .await?;
             after = page.get(LIST_PAGE_SIZE_MAX - 1).map(|it| it.key.clone());
-            let queues = page.into_iter().filter(|it| it.kind == group::GroupKind::Queue);
+            let queues = page
+                .into_iter()
+                .filter(|it| it.kind == group::GroupKind::Queue);
             keys.extend(queues.map(|it| it.key));
             if after.is_none() {
                 return Ok(keys);

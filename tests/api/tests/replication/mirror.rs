@@ -6,6 +6,7 @@ mod limits;
 mod namespaces;
 mod open_transactions;
 mod promotion;
+mod queues;
 mod requests;
 mod verification;
 
