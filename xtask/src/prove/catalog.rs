@@ -12,7 +12,7 @@ use super::unit::{Features, Unit};
 
 /// The proofs, in the order in which they run. There are two optimised builds (see [`Features`]),
 /// and the proofs that need only the smaller build come first.
-const PROOFS: [(&str, &str); 37] = [
+const PROOFS: [(&str, &str); 38] = [
     (
         "cluster-simulation",
         "Simulates whole clusters with 5,000 new seeds, over all profiles",
@@ -73,6 +73,10 @@ const PROOFS: [(&str, &str); 37] = [
     (
         "disasters",
         "Destroys 30 busy clusters, and restores or recovers each",
+    ),
+    (
+        "standby",
+        "Switches, crashes, fails over and goes back between two busy clusters, 20 times",
     ),
     (
         "chaos",

@@ -97,6 +97,14 @@ fn cluster() -> Vec<Unit> {
                 .tests(drills.clone()),
         );
     }
+    let drills = suite.take("standby::long");
+    for name in ["standby/1", "standby/2"] {
+        units.push(
+            with_programs(name, 9)
+                .sets("HEADWATER_DRILLS=10")
+                .tests(drills.clone()),
+        );
+    }
     let operations = |name| {
         with_programs(name, 6)
             .exhaustive()
