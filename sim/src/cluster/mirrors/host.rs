@@ -19,6 +19,7 @@ use headwater_mirror::source::{Memory, Source};
 use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError, MirroredOffset};
 use headwater_record::{Batch, Offset};
 
+use super::inventory::promoted_topics;
 use super::source::{EARLY_GROUP, JOB_GROUP, QUEUE, SourceClient};
 use super::{NAMESPACE, Runtime, SPEEDUP};
 use crate::cluster::machine::MachineId;
@@ -55,6 +56,8 @@ pub(super) struct SimHost {
     /// Set during a planned promotion. It holds the source's `version` from the start of the
     /// promotion, which shows whether the source has changed since.
     pub(super) cutover_version: Option<u64>,
+    /// The source's names of the topics that this task has promoted.
+    pub(super) promoted: Arc<Mutex<Vec<String>>>,
 }
 
 impl SimHost {
@@ -152,13 +155,17 @@ impl Host for SimHost {
 
     async fn propose(&self, command: Command) -> Result<(), MirrorError> {
         let version = self.cutover_version;
+        let promoted = promoted_topics(&command);
         match self
             .request(move |simulation, id| {
                 Some(simulation.propose_for_mirror(id, command, version))
             })
             .await?
         {
-            Ok(_) => Ok(()),
+            Ok(_) => {
+                lock(&self.promoted).extend(promoted);
+                Ok(())
+            }
             Err(ProposalError::Rejected(rejected)) => Err(rejected.into()),
             Err(error) => Err(local(error)),
         }

@@ -2,25 +2,37 @@
 //! copied. `check.rs` and `offsets.rs` compare the promoted records and group offsets with the
 //! source's, and this file the queue's.
 
+use headwater_core::metadata::{Command, MirrorChange};
 use headwater_log::PartitionKey;
-use headwater_mirror::inventory::{Inventory, Subject};
+use headwater_mirror::inventory::{Inventory, Item, Subject};
 use headwater_record::Offset;
 
 use super::host::SimHost;
 use super::offsets::local_topic;
 use super::readers::queue_start;
 use super::source::{INPUT, JOB_GROUP, QUEUE};
+use crate::cluster::runtime::lock;
 use crate::cluster::simulation::Simulation;
 
 /// The promoted input partition, and the start offset of the source's queue in it.
 type QueueStart = (PartitionKey, Offset);
 
-/// Checks a promotion that has passed. `topics` were mirrored and selected when it began.
-pub(super) async fn check_inventory(
-    host: &SimHost,
-    topics: Vec<String>,
-    inventory: Inventory,
-) -> Option<()> {
+pub(super) fn promoted_topics(command: &Command) -> Vec<String> {
+    let Command::ChangeMirror(command) = command else {
+        return Vec::new();
+    };
+    let MirrorChange::SetLinks { updates } = &*command.change else {
+        return Vec::new();
+    };
+    let links = updates.iter().map(|it| &it.link);
+    let promoted = links.filter(|it| it.is_promoted());
+    promoted.map(|it| it.source_name.clone()).collect()
+}
+
+/// Checks a promotion that has passed. Its inventory also lists the topics that an earlier call
+/// has promoted, which may differ from the source by now.
+pub(super) async fn check_inventory(host: &SimHost, inventory: Inventory) -> Option<()> {
+    let topics = Some(lock(&host.promoted).clone()).filter(|it| !it.is_empty())?;
     let version = host.cutover_version?;
     let check = move |simulation: &mut Simulation, _| {
         (simulation.mirror_world().source.version == version)
@@ -48,13 +60,18 @@ pub(super) async fn check_inventory(
 
 impl Simulation {
     fn check_subjects(&mut self, topics: &[String], inventory: &Inventory) -> Option<QueueStart> {
-        let uncopied = inventory.items.iter().find(|it| !it.is_copied());
+        let is_promoted_now = |item: &&Item| match &item.subject {
+            Subject::Topic { name } | Subject::Partition { topic: name, .. } => {
+                topics.contains(name)
+            }
+            _ => true,
+        };
+        let mut items = inventory.items.iter().filter(is_promoted_now);
+        let uncopied = items.find(|it| !it.is_copied());
         assert!(
             uncopied.is_none(),
             "a planned promotion has passed, although {uncopied:?}"
         );
-        // Another call has promoted the topics first, so that this one had nothing to do.
-        inventory.items.first()?;
         let image = self.check.image.clone();
         let world = self.mirror_world();
         let job = world

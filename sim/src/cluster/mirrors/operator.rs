@@ -3,6 +3,9 @@
 
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::{Command, MirrorChange, MirrorConfig, NameFilter};
+use headwater_core::security::{
+    ChangeSecurity, Owner, PrincipalChange, PrincipalName, SecurityChange,
+};
 use headwater_mirror::{Host as _, PromoteRequest, promote, set_paused, verify};
 
 use super::MIRROR;
@@ -135,6 +138,29 @@ impl Simulation {
         }
     }
 
+    /// Follows the remedy for a rule that denies everyone to write, which blocks a promotion.
+    fn revoke_blocking_rules(&mut self, blockers: &[String]) -> Option<()> {
+        blockers.iter().find(|it| it.contains("user revoke"))?;
+        let id = self.random_accepting_machine()?;
+        let image = self.check.image.clone();
+        let everyone = PrincipalName::everyone();
+        let rules = &image.security().account(everyone)?.rules;
+        for (rule, owner) in rules.iter().filter(|(rule, _)| rule.is_deny) {
+            let change = PrincipalChange::RemoveRule(rule.clone());
+            let command = ChangeSecurity {
+                owner: match owner {
+                    Owner::Anonymous => Owner::Administrator,
+                    owner => owner.clone(),
+                },
+                replace: false,
+                time_ms: self.machine(id).clock.wall_ms(),
+                changes: vec![SecurityChange::Principal(everyone.clone(), change)],
+            };
+            self.submit_command(id, Command::ChangeSecurity(command));
+        }
+        Some(())
+    }
+
     /// Starts an operation on `topic`, or on the whole mirror if `topic` is `None`.
     pub(super) fn start_mirror_operation(
         &mut self,
@@ -211,23 +237,19 @@ pub(super) fn mirror_config() -> MirrorConfig {
 }
 
 async fn run_promotion(host: SimHost, request: PromoteRequest) {
-    let image = host.image();
-    let links = image.linked_topics(MIRROR).filter(|it| !it.1.is_promoted());
-    let names = links.map(|(_, link)| link.source_name.clone());
-    let is_selected = |name: &String| request.topics.is_empty() || request.topics.contains(name);
-    let topics = names.filter(is_selected).collect();
     let result = promote(&host, MIRROR, &request).await;
     if let Ok(promotion) = &result
         && promotion.blockers.is_empty()
         && !request.validate_only
     {
-        check_inventory(&host, topics, promotion.inventory.clone()).await;
+        check_inventory(&host, promotion.inventory.clone()).await;
     }
     let blockers = result.map(|it| it.blockers);
     host.runtime.after(0, move |simulation| {
         simulation.note(format_args!("{request:?} returns {blockers:?}"));
         if let Ok(blockers) = &blockers {
             simulation.exclude_blocking_groups(blockers);
+            simulation.revoke_blocking_rules(blockers);
         }
         simulation.check.counts.count(match blockers {
             Err(_) => "mirrors: requests to promote that failed",

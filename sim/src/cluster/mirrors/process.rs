@@ -59,6 +59,7 @@ impl Simulation {
             published: Arc::new(Mutex::new(self.publish_to_mirror(id)?)),
             submissions: Arc::default(),
             cutover_version: None,
+            promoted: Arc::default(),
         };
         let mirrors = Arc::<Mirrors>::default();
         self.mirror_world().processes.insert(
@@ -87,6 +88,7 @@ impl Simulation {
     ) -> Option<u64> {
         let host = SimHost {
             submissions: Arc::default(),
+            promoted: Arc::default(),
             ..self.mirror_process(id)?.host
         };
         let number = self.next_id();

@@ -3,8 +3,10 @@
 
 use std::ops::Range;
 
-use headwater_core::ids::PartitionIdx;
-use headwater_core::metadata::{Command, MirrorChange, MirrorConfig, NameFilter};
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::metadata::{
+    Command, MirrorChange, MirrorConfig, NameFilter, Rejected, TopicConfig, UpdateTopic,
+};
 use headwater_log::PartitionKey;
 use headwater_mirror::reverse::{self, Saved, Step};
 use headwater_mirror::{Host as _, MirrorError};
@@ -94,9 +96,31 @@ async fn prepare(
         save(host, id.partition(PartitionIdx(index)), offsets.clone()).await?;
     }
     if matches!(plan.step, Step::Replace | Step::Replaced) {
-        reverse::replace(host, MIRROR, id, ends, &saved).await?;
+        let result = reverse::replace(host, MIRROR, id, ends, &saved).await;
+        if let Err(MirrorError::Rejected(Rejected::NotEnoughBrokers { brokers, .. })) = result {
+            lower_replication_factor(host, id, brokers as u32).await;
+        }
+        result?;
     }
     Ok(())
+}
+
+/// Follows the remedy of the error, if brokers have left since the topic was created.
+async fn lower_replication_factor(host: &SimHost, id: TopicId, factor: u32) -> Option<()> {
+    let image = host.image();
+    let topic = image.topic_by_id(id)?;
+    let update = UpdateTopic {
+        id,
+        expected_revision: topic.revision,
+        partition_count: None,
+        replication_factor: Some(factor),
+        assignments: Vec::new(),
+        config: TopicConfig {
+            min_in_sync_replicas: None,
+            ..topic.config.clone()
+        },
+    };
+    host.propose(Command::UpdateTopic(update)).await.ok()
 }
 
 async fn save(
