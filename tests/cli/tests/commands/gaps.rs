@@ -139,7 +139,10 @@ fn a_gap_counts_neither_as_records_nor_as_lag() {
     let sh = Shell::new(&standby.endpoint);
     sh.out("headwater mirror create copy --source primary --topics orders");
     sh.out("headwater mirror describe copy --wait");
-    sh.prints("headwater mirror verify copy", "orders 1 103 equal");
+    sh.prints(
+        "headwater mirror verify copy --topics orders",
+        "orders 1 103 equal",
+    );
     assert_eq!(
         sh.out("headwater consume orders --from -4"),
         "99\na\nb\nc\n"
