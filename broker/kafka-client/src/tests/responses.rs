@@ -206,7 +206,7 @@ fn configs(request: DescribeConfigsRequest) -> DescribeConfigsResponse {
             it.resource_name == "orders",
             ErrorCode::TopicAuthorizationFailed,
         );
-        new!(DescribeConfigsResult;
+        new!(DescribeConfigsResult; resource_type: it.resource_type,
             error_code: code, resource_name: it.resource_name, configs: configs.clone())
     });
     new!(DescribeConfigsResponse; results: results)
