@@ -71,7 +71,7 @@ pub(super) fn local_topic<'a>(image: &'a Image, name: &str) -> Option<&'a Topic>
     image.topic(&TopicName::parse(name, NAMESPACE).expect("the name is valid"))
 }
 
-fn group_key(name: &str) -> GroupKey {
+pub(super) fn group_key(name: &str) -> GroupKey {
     GroupKey::new(NAMESPACE, name).expect("the name is valid")
 }
 

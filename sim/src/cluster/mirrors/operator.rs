@@ -1,6 +1,7 @@
 //! Simulates an operator who runs mirror commands. Each goes to a random broker, and several may
 //! run at once.
 
+use headwater_core::group::Request;
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::{Command, MirrorChange, MirrorConfig, NameFilter};
 use headwater_core::security::{
@@ -11,8 +12,8 @@ use headwater_mirror::{Host as _, PromoteRequest, promote, set_paused, verify};
 use super::MIRROR;
 use super::host::SimHost;
 use super::inventory::check_inventory;
-use super::offsets::local_topic;
-use super::source::{INPUT, OUTPUT};
+use super::offsets::{group_key, local_topic};
+use super::source::{INPUT, JOB_GROUP, OUTPUT};
 use crate::cluster::machine::MachineId;
 use crate::cluster::scenario::Scenario;
 use crate::cluster::simulation::{Phase, Simulation};
@@ -161,6 +162,17 @@ impl Simulation {
         Some(())
     }
 
+    /// Follows the remedy for offsets that the source has lost, once the job cannot commit again.
+    fn delete_blocking_job(&mut self, blockers: &[String]) -> Option<()> {
+        let prefix = format!("group {JOB_GROUP} has offsets that were deleted");
+        blockers.iter().find(|it| it.starts_with(&prefix))?;
+        let is_final = matches!(self.phase, Phase::Settling | Phase::Draining);
+        let id = self.random_accepting_machine().filter(|_| is_final)?;
+        self.disasters.edited_groups.insert(group_key(JOB_GROUP));
+        self.send_to_mirrored_group(id, JOB_GROUP, Request::Delete)
+            .map(drop)
+    }
+
     /// Starts an operation on `topic`, or on the whole mirror if `topic` is `None`.
     pub(super) fn start_mirror_operation(
         &mut self,
@@ -250,6 +262,7 @@ async fn run_promotion(host: SimHost, request: PromoteRequest) {
         if let Ok(blockers) = &blockers {
             simulation.exclude_blocking_groups(blockers);
             simulation.revoke_blocking_rules(blockers);
+            simulation.delete_blocking_job(blockers);
         }
         simulation.check.counts.count(match blockers {
             Err(_) => "mirrors: requests to promote that failed",
