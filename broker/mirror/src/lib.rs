@@ -39,7 +39,9 @@ pub use mirrors::{MirrorMetrics, Mirrors};
 pub use promote::{PromoteRequest, Promotion, promote};
 pub use report::{BrokerReport, LeaderState, PartitionReport, Progress};
 pub use selection::selects_topic;
-pub use status::{MirrorStatus, PartitionStatus, TopicState, TopicStatus, describe, describe_with_inventory};
+pub use status::{
+    MirrorStatus, PartitionStatus, TopicState, TopicStatus, describe, describe_with_inventory,
+};
 pub use timers::Timers;
 pub use verify::{
     PartitionName, Uncompared, Verification, VerifiedPartition, verify, verify_partitions,

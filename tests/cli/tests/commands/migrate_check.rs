@@ -27,13 +27,7 @@ fn a_source_passes_until_it_is_unreachable() {
     let report: Value = serde_json::from_str(&check(&properties, &flags).exits(0).stdout).unwrap();
     let orders = json!({"name": "orders", "partitions": 2, "bytes": report["bytes"]});
     assert_eq!(report["topics"], json!([orders]));
-    for name in [
-        "brokers",
-        "topics",
-        "records",
-        "transactions",
-        "groups",
-    ] {
+    for name in ["brokers", "topics", "records", "transactions", "groups"] {
         let passed = report["passed"].as_array().unwrap();
         assert!(passed.contains(&json!(name)), "{report:#}");
     }

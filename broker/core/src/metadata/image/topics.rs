@@ -8,9 +8,9 @@ use super::brokers::invalid;
 use super::placement::replica_brokers;
 use crate::ids::{BrokerId, Revision, TopicId};
 use crate::limits::{
-    DELETED_TOPIC_HEADS_MAX, DELETED_TOPICS_MAX, KAFKA_LONG_VALUES_BYTES_MAX,
-    NAME_BYTES_MAX, NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX, REPLICATION_FACTOR_MAX,
-    TOPIC_PARTITIONS_MAX, TOPICS_MAX,
+    DELETED_TOPIC_HEADS_MAX, DELETED_TOPICS_MAX, KAFKA_LONG_VALUES_BYTES_MAX, NAME_BYTES_MAX,
+    NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX, REPLICATION_FACTOR_MAX, TOPIC_PARTITIONS_MAX,
+    TOPICS_MAX,
 };
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{CreateTopic, DeleteTopic, UpdateTopic};

@@ -6,8 +6,8 @@ use headwater_conversions::{enumeration, message, oneof, values};
 
 use super::{Proto, WireError, malformed};
 use crate::metadata::{
-    ChangeMirror, CopyPhase, LinkState, LinkUpdate, Mirror, MirrorChange, MirrorConfig, MirrorLink,
-    MirrorEvent, NameFilter, ReplaceTopic, Replacement,
+    ChangeMirror, CopyPhase, LinkState, LinkUpdate, Mirror, MirrorChange, MirrorConfig,
+    MirrorEvent, MirrorLink, NameFilter, ReplaceTopic, Replacement,
 };
 use crate::pb::metadata as pb;
 use crate::pb::metadata::change_mirror::Change;

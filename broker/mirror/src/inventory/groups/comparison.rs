@@ -121,9 +121,10 @@ impl<'a> Comparison<'a> {
     /// offset in the compared topics.
     pub(super) fn last_known(&self, id: &str, group: &LocalGroup) -> Option<Item> {
         let describe = |(partition, committed): (&PartitionKey, &CommittedOffset)| {
-            let origin = match is_from_source(committed) {
-                true => "copied",
-                false => "committed here",
+            let origin = if is_from_source(committed) {
+                "copied"
+            } else {
+                "committed here"
             };
             let name = self.name(*partition);
             format!("{name} at {} ({origin})", committed.offset)
@@ -182,11 +183,10 @@ impl<'a> Comparison<'a> {
         let group = shell_word(key.as_str());
         match cause {
             Cause::Conflict => {
-                let change = match self.stores_baselines {
-                    true => "has committed on both sides",
-                    false => {
-                        "has committed here, and below feature level 14 it is unknown whether it has at the source too"
-                    }
+                let change = if self.stores_baselines {
+                    "has committed on both sides"
+                } else {
+                    "has committed here, and below feature level 14 it is unknown whether it has at the source too"
                 };
                 let reset = all
                     .first()

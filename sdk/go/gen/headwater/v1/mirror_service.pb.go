@@ -21,6 +21,136 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// The kind of a `MirrorItem`.
+type MirrorSubject int32
+
+const (
+	// Never sent.
+	MirrorSubject_MIRROR_SUBJECT_UNSPECIFIED MirrorSubject = 0
+	// The list of the source's topics, which may be incomplete.
+	MirrorSubject_MIRROR_SUBJECT_ALL_TOPICS MirrorSubject = 1
+	// A topic.
+	MirrorSubject_MIRROR_SUBJECT_TOPIC MirrorSubject = 2
+	// A partition of a topic.
+	MirrorSubject_MIRROR_SUBJECT_PARTITION MirrorSubject = 3
+	// The list of the source's groups, which may be incomplete.
+	MirrorSubject_MIRROR_SUBJECT_ALL_GROUPS MirrorSubject = 4
+	// A consumer group.
+	MirrorSubject_MIRROR_SUBJECT_GROUP MirrorSubject = 5
+	// The list of the source's queues, which may be incomplete.
+	MirrorSubject_MIRROR_SUBJECT_ALL_QUEUES MirrorSubject = 6
+	// A queue, or a share group of Kafka.
+	MirrorSubject_MIRROR_SUBJECT_QUEUE MirrorSubject = 7
+)
+
+// Enum value maps for MirrorSubject.
+var (
+	MirrorSubject_name = map[int32]string{
+		0: "MIRROR_SUBJECT_UNSPECIFIED",
+		1: "MIRROR_SUBJECT_ALL_TOPICS",
+		2: "MIRROR_SUBJECT_TOPIC",
+		3: "MIRROR_SUBJECT_PARTITION",
+		4: "MIRROR_SUBJECT_ALL_GROUPS",
+		5: "MIRROR_SUBJECT_GROUP",
+		6: "MIRROR_SUBJECT_ALL_QUEUES",
+		7: "MIRROR_SUBJECT_QUEUE",
+	}
+	MirrorSubject_value = map[string]int32{
+		"MIRROR_SUBJECT_UNSPECIFIED": 0,
+		"MIRROR_SUBJECT_ALL_TOPICS":  1,
+		"MIRROR_SUBJECT_TOPIC":       2,
+		"MIRROR_SUBJECT_PARTITION":   3,
+		"MIRROR_SUBJECT_ALL_GROUPS":  4,
+		"MIRROR_SUBJECT_GROUP":       5,
+		"MIRROR_SUBJECT_ALL_QUEUES":  6,
+		"MIRROR_SUBJECT_QUEUE":       7,
+	}
+)
+
+func (x MirrorSubject) Enum() *MirrorSubject {
+	p := new(MirrorSubject)
+	*p = x
+	return p
+}
+
+func (x MirrorSubject) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MirrorSubject) Descriptor() protoreflect.EnumDescriptor {
+	return file_headwater_v1_mirror_service_proto_enumTypes[0].Descriptor()
+}
+
+func (MirrorSubject) Type() protoreflect.EnumType {
+	return &file_headwater_v1_mirror_service_proto_enumTypes[0]
+}
+
+func (x MirrorSubject) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MirrorSubject.Descriptor instead.
+func (MirrorSubject) EnumDescriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{0}
+}
+
+// The result of a `MirrorItem`. Only `MIRROR_COVERAGE_COPIED` is a success.
+type MirrorCoverage int32
+
+const (
+	// Never sent.
+	MirrorCoverage_MIRROR_COVERAGE_UNSPECIFIED MirrorCoverage = 0
+	// Both sides were read, and they agree.
+	MirrorCoverage_MIRROR_COVERAGE_COPIED MirrorCoverage = 1
+	// The copy lags or differs.
+	MirrorCoverage_MIRROR_COVERAGE_DIFFERENT MirrorCoverage = 2
+	// One side could not be read.
+	MirrorCoverage_MIRROR_COVERAGE_UNKNOWN MirrorCoverage = 3
+)
+
+// Enum value maps for MirrorCoverage.
+var (
+	MirrorCoverage_name = map[int32]string{
+		0: "MIRROR_COVERAGE_UNSPECIFIED",
+		1: "MIRROR_COVERAGE_COPIED",
+		2: "MIRROR_COVERAGE_DIFFERENT",
+		3: "MIRROR_COVERAGE_UNKNOWN",
+	}
+	MirrorCoverage_value = map[string]int32{
+		"MIRROR_COVERAGE_UNSPECIFIED": 0,
+		"MIRROR_COVERAGE_COPIED":      1,
+		"MIRROR_COVERAGE_DIFFERENT":   2,
+		"MIRROR_COVERAGE_UNKNOWN":     3,
+	}
+)
+
+func (x MirrorCoverage) Enum() *MirrorCoverage {
+	p := new(MirrorCoverage)
+	*p = x
+	return p
+}
+
+func (x MirrorCoverage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MirrorCoverage) Descriptor() protoreflect.EnumDescriptor {
+	return file_headwater_v1_mirror_service_proto_enumTypes[1].Descriptor()
+}
+
+func (MirrorCoverage) Type() protoreflect.EnumType {
+	return &file_headwater_v1_mirror_service_proto_enumTypes[1]
+}
+
+func (x MirrorCoverage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MirrorCoverage.Descriptor instead.
+func (MirrorCoverage) EnumDescriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{1}
+}
+
 // The state of a mirrored topic.
 type MirrorState int32
 
@@ -71,11 +201,11 @@ func (x MirrorState) String() string {
 }
 
 func (MirrorState) Descriptor() protoreflect.EnumDescriptor {
-	return file_headwater_v1_mirror_service_proto_enumTypes[0].Descriptor()
+	return file_headwater_v1_mirror_service_proto_enumTypes[2].Descriptor()
 }
 
 func (MirrorState) Type() protoreflect.EnumType {
-	return &file_headwater_v1_mirror_service_proto_enumTypes[0]
+	return &file_headwater_v1_mirror_service_proto_enumTypes[2]
 }
 
 func (x MirrorState) Number() protoreflect.EnumNumber {
@@ -84,7 +214,73 @@ func (x MirrorState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MirrorState.Descriptor instead.
 func (MirrorState) EnumDescriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{0}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{2}
+}
+
+// The step that prepares a former primary's topic for a mirror in the reverse direction.
+type ReversalStep int32
+
+const (
+	// Never sent.
+	ReversalStep_REVERSAL_STEP_UNSPECIFIED ReversalStep = 0
+	// The topic is not selected, or has no records that clients have written here.
+	ReversalStep_REVERSAL_STEP_SKIP ReversalStep = 1
+	// The new primary has all records, so the mirror can continue the topic.
+	ReversalStep_REVERSAL_STEP_CONTINUE ReversalStep = 2
+	// Save the uncopied records, and call `ReplaceTopic`.
+	ReversalStep_REVERSAL_STEP_REPLACE ReversalStep = 3
+	// `ReplaceTopic` has succeeded for this topic.
+	ReversalStep_REVERSAL_STEP_REPLACED ReversalStep = 4
+	// The new primary has no promoted copy of the topic. All records count as uncopied, and the topic
+	// stays as it is.
+	ReversalStep_REVERSAL_STEP_KEEP ReversalStep = 5
+)
+
+// Enum value maps for ReversalStep.
+var (
+	ReversalStep_name = map[int32]string{
+		0: "REVERSAL_STEP_UNSPECIFIED",
+		1: "REVERSAL_STEP_SKIP",
+		2: "REVERSAL_STEP_CONTINUE",
+		3: "REVERSAL_STEP_REPLACE",
+		4: "REVERSAL_STEP_REPLACED",
+		5: "REVERSAL_STEP_KEEP",
+	}
+	ReversalStep_value = map[string]int32{
+		"REVERSAL_STEP_UNSPECIFIED": 0,
+		"REVERSAL_STEP_SKIP":        1,
+		"REVERSAL_STEP_CONTINUE":    2,
+		"REVERSAL_STEP_REPLACE":     3,
+		"REVERSAL_STEP_REPLACED":    4,
+		"REVERSAL_STEP_KEEP":        5,
+	}
+)
+
+func (x ReversalStep) Enum() *ReversalStep {
+	p := new(ReversalStep)
+	*p = x
+	return p
+}
+
+func (x ReversalStep) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReversalStep) Descriptor() protoreflect.EnumDescriptor {
+	return file_headwater_v1_mirror_service_proto_enumTypes[3].Descriptor()
+}
+
+func (ReversalStep) Type() protoreflect.EnumType {
+	return &file_headwater_v1_mirror_service_proto_enumTypes[3]
+}
+
+func (x ReversalStep) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReversalStep.Descriptor instead.
+func (ReversalStep) EnumDescriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{3}
 }
 
 // The configuration of a mirror. In a pattern, `*` matches any text.
@@ -216,7 +412,9 @@ type Mirror struct {
 	// Conditions that need attention, such as an unreachable source or a topic that cannot be copied.
 	Problems []string `protobuf:"bytes,7,rep,name=problems,proto3" json:"problems,omitempty"`
 	// Settings, ACLs and group offsets of the source that are not copied, each with the reason.
-	Ignored       []string `protobuf:"bytes,8,rep,name=ignored,proto3" json:"ignored,omitempty"`
+	Ignored []string `protobuf:"bytes,8,rep,name=ignored,proto3" json:"ignored,omitempty"`
+	// Set only for `GetMirrorRequest.take_inventory`.
+	Inventory     *MirrorInventory `protobuf:"bytes,9,opt,name=inventory,proto3" json:"inventory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,6 +505,242 @@ func (x *Mirror) GetIgnored() []string {
 	return nil
 }
 
+func (x *Mirror) GetInventory() *MirrorInventory {
+	if x != nil {
+		return x.Inventory
+	}
+	return nil
+}
+
+// Accounts for everything that a mirror selects at its source. It compares offsets, and reads no
+// records.
+type MirrorInventory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// All items, ordered by subject and name. No limit shortens this list.
+	Items []*MirrorItem `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// The counts of topics. A list that may be incomplete counts as one unknown item of its kind.
+	Topics *MirrorCounts `protobuf:"bytes,2,opt,name=topics,proto3" json:"topics,omitempty"`
+	// The counts of partitions.
+	Partitions *MirrorCounts `protobuf:"bytes,3,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	// The counts of groups.
+	Groups *MirrorCounts `protobuf:"bytes,4,opt,name=groups,proto3" json:"groups,omitempty"`
+	// The counts of queues.
+	Queues        *MirrorCounts `protobuf:"bytes,5,opt,name=queues,proto3" json:"queues,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MirrorInventory) Reset() {
+	*x = MirrorInventory{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MirrorInventory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MirrorInventory) ProtoMessage() {}
+
+func (x *MirrorInventory) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MirrorInventory.ProtoReflect.Descriptor instead.
+func (*MirrorInventory) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *MirrorInventory) GetItems() []*MirrorItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *MirrorInventory) GetTopics() *MirrorCounts {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *MirrorInventory) GetPartitions() *MirrorCounts {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *MirrorInventory) GetGroups() *MirrorCounts {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *MirrorInventory) GetQueues() *MirrorCounts {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+// The number of items of one kind, by coverage.
+type MirrorCounts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The items that agree with the source.
+	Copied int64 `protobuf:"varint,1,opt,name=copied,proto3" json:"copied,omitempty"`
+	// The items that differ from the source.
+	Different int64 `protobuf:"varint,2,opt,name=different,proto3" json:"different,omitempty"`
+	// The items that could not be compared.
+	Unknown       int64 `protobuf:"varint,3,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MirrorCounts) Reset() {
+	*x = MirrorCounts{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MirrorCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MirrorCounts) ProtoMessage() {}
+
+func (x *MirrorCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MirrorCounts.ProtoReflect.Descriptor instead.
+func (*MirrorCounts) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MirrorCounts) GetCopied() int64 {
+	if x != nil {
+		return x.Copied
+	}
+	return 0
+}
+
+func (x *MirrorCounts) GetDifferent() int64 {
+	if x != nil {
+		return x.Different
+	}
+	return 0
+}
+
+func (x *MirrorCounts) GetUnknown() int64 {
+	if x != nil {
+		return x.Unknown
+	}
+	return 0
+}
+
+// The result of comparing one topic, partition, group or queue with the source.
+type MirrorItem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The kind of item.
+	Subject MirrorSubject `protobuf:"varint,1,opt,name=subject,proto3,enum=headwater.v1.MirrorSubject" json:"subject,omitempty"`
+	// The name of the topic, group or queue at the source. Empty for a list.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The index of a partition.
+	Partition *int32 `protobuf:"varint,3,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
+	// The result.
+	Coverage MirrorCoverage `protobuf:"varint,4,opt,name=coverage,proto3,enum=headwater.v1.MirrorCoverage" json:"coverage,omitempty"`
+	// The cause and the remedy. Usually empty if the item is copied.
+	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MirrorItem) Reset() {
+	*x = MirrorItem{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MirrorItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MirrorItem) ProtoMessage() {}
+
+func (x *MirrorItem) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MirrorItem.ProtoReflect.Descriptor instead.
+func (*MirrorItem) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MirrorItem) GetSubject() MirrorSubject {
+	if x != nil {
+		return x.Subject
+	}
+	return MirrorSubject_MIRROR_SUBJECT_UNSPECIFIED
+}
+
+func (x *MirrorItem) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MirrorItem) GetPartition() int32 {
+	if x != nil && x.Partition != nil {
+		return *x.Partition
+	}
+	return 0
+}
+
+func (x *MirrorItem) GetCoverage() MirrorCoverage {
+	if x != nil {
+		return x.Coverage
+	}
+	return MirrorCoverage_MIRROR_COVERAGE_UNSPECIFIED
+}
+
+func (x *MirrorItem) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
 // The progress of one topic.
 type MirroredTopic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -327,14 +761,16 @@ type MirroredTopic struct {
 	// tombstone. A promotion without `accept_loss` then compares the topic with its source first.
 	NeedsVerification bool `protobuf:"varint,7,opt,name=needs_verification,json=needsVerification,proto3" json:"needs_verification,omitempty"`
 	// The partitions, ordered by index.
-	Partitions    []*MirroredPartition `protobuf:"bytes,8,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Partitions []*MirroredPartition `protobuf:"bytes,8,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	// The topic's UUID at the source. Empty if the source has no topic ids.
+	SourceTopicId string `protobuf:"bytes,9,opt,name=source_topic_id,json=sourceTopicId,proto3" json:"source_topic_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MirroredTopic) Reset() {
 	*x = MirroredTopic{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[2]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -346,7 +782,7 @@ func (x *MirroredTopic) String() string {
 func (*MirroredTopic) ProtoMessage() {}
 
 func (x *MirroredTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[2]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -359,7 +795,7 @@ func (x *MirroredTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirroredTopic.ProtoReflect.Descriptor instead.
 func (*MirroredTopic) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{2}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MirroredTopic) GetTopic() string {
@@ -418,6 +854,13 @@ func (x *MirroredTopic) GetPartitions() []*MirroredPartition {
 	return nil
 }
 
+func (x *MirroredTopic) GetSourceTopicId() string {
+	if x != nil {
+		return x.SourceTopicId
+	}
+	return ""
+}
+
 // The progress of one partition.
 type MirroredPartition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -433,7 +876,7 @@ type MirroredPartition struct {
 
 func (x *MirroredPartition) Reset() {
 	*x = MirroredPartition{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[3]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +888,7 @@ func (x *MirroredPartition) String() string {
 func (*MirroredPartition) ProtoMessage() {}
 
 func (x *MirroredPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[3]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +901,7 @@ func (x *MirroredPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirroredPartition.ProtoReflect.Descriptor instead.
 func (*MirroredPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{3}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MirroredPartition) GetPartition() int32 {
@@ -495,7 +938,7 @@ type CreateMirrorRequest struct {
 
 func (x *CreateMirrorRequest) Reset() {
 	*x = CreateMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[4]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +950,7 @@ func (x *CreateMirrorRequest) String() string {
 func (*CreateMirrorRequest) ProtoMessage() {}
 
 func (x *CreateMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[4]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +963,7 @@ func (x *CreateMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMirrorRequest.ProtoReflect.Descriptor instead.
 func (*CreateMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{4}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateMirrorRequest) GetName() string {
@@ -546,7 +989,7 @@ type CreateMirrorResponse struct {
 
 func (x *CreateMirrorResponse) Reset() {
 	*x = CreateMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -558,7 +1001,7 @@ func (x *CreateMirrorResponse) String() string {
 func (*CreateMirrorResponse) ProtoMessage() {}
 
 func (x *CreateMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -571,7 +1014,7 @@ func (x *CreateMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMirrorResponse.ProtoReflect.Descriptor instead.
 func (*CreateMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{5}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{8}
 }
 
 // Request for `UpdateMirror`.
@@ -587,7 +1030,7 @@ type UpdateMirrorRequest struct {
 
 func (x *UpdateMirrorRequest) Reset() {
 	*x = UpdateMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -599,7 +1042,7 @@ func (x *UpdateMirrorRequest) String() string {
 func (*UpdateMirrorRequest) ProtoMessage() {}
 
 func (x *UpdateMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -612,7 +1055,7 @@ func (x *UpdateMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMirrorRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{6}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateMirrorRequest) GetName() string {
@@ -638,7 +1081,7 @@ type UpdateMirrorResponse struct {
 
 func (x *UpdateMirrorResponse) Reset() {
 	*x = UpdateMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +1093,7 @@ func (x *UpdateMirrorResponse) String() string {
 func (*UpdateMirrorResponse) ProtoMessage() {}
 
 func (x *UpdateMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,21 +1106,24 @@ func (x *UpdateMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMirrorResponse.ProtoReflect.Descriptor instead.
 func (*UpdateMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{7}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{10}
 }
 
 // Request for `GetMirror`.
 type GetMirrorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The mirror.
-	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// If true, the broker reads the source's topics, groups and queues now, and sets
+	// `Mirror.inventory`. A source that does not respond delays the call by 5 seconds.
+	TakeInventory bool `protobuf:"varint,2,opt,name=take_inventory,json=takeInventory,proto3" json:"take_inventory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetMirrorRequest) Reset() {
 	*x = GetMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +1135,7 @@ func (x *GetMirrorRequest) String() string {
 func (*GetMirrorRequest) ProtoMessage() {}
 
 func (x *GetMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +1148,7 @@ func (x *GetMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMirrorRequest.ProtoReflect.Descriptor instead.
 func (*GetMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{8}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetMirrorRequest) GetName() string {
@@ -710,6 +1156,13 @@ func (x *GetMirrorRequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *GetMirrorRequest) GetTakeInventory() bool {
+	if x != nil {
+		return x.TakeInventory
+	}
+	return false
 }
 
 // Response for `GetMirror`.
@@ -723,7 +1176,7 @@ type GetMirrorResponse struct {
 
 func (x *GetMirrorResponse) Reset() {
 	*x = GetMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +1188,7 @@ func (x *GetMirrorResponse) String() string {
 func (*GetMirrorResponse) ProtoMessage() {}
 
 func (x *GetMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +1201,7 @@ func (x *GetMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMirrorResponse.ProtoReflect.Descriptor instead.
 func (*GetMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetMirrorResponse) GetMirror() *Mirror {
@@ -767,7 +1220,7 @@ type ListMirrorsRequest struct {
 
 func (x *ListMirrorsRequest) Reset() {
 	*x = ListMirrorsRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +1232,7 @@ func (x *ListMirrorsRequest) String() string {
 func (*ListMirrorsRequest) ProtoMessage() {}
 
 func (x *ListMirrorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +1245,7 @@ func (x *ListMirrorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMirrorsRequest.ProtoReflect.Descriptor instead.
 func (*ListMirrorsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{13}
 }
 
 // Response for `ListMirrors`.
@@ -806,7 +1259,7 @@ type ListMirrorsResponse struct {
 
 func (x *ListMirrorsResponse) Reset() {
 	*x = ListMirrorsResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +1271,7 @@ func (x *ListMirrorsResponse) String() string {
 func (*ListMirrorsResponse) ProtoMessage() {}
 
 func (x *ListMirrorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +1284,7 @@ func (x *ListMirrorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMirrorsResponse.ProtoReflect.Descriptor instead.
 func (*ListMirrorsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListMirrorsResponse) GetMirrors() []*Mirror {
@@ -854,7 +1307,7 @@ type PauseMirrorRequest struct {
 
 func (x *PauseMirrorRequest) Reset() {
 	*x = PauseMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +1319,7 @@ func (x *PauseMirrorRequest) String() string {
 func (*PauseMirrorRequest) ProtoMessage() {}
 
 func (x *PauseMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +1332,7 @@ func (x *PauseMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseMirrorRequest.ProtoReflect.Descriptor instead.
 func (*PauseMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PauseMirrorRequest) GetName() string {
@@ -905,7 +1358,7 @@ type PauseMirrorResponse struct {
 
 func (x *PauseMirrorResponse) Reset() {
 	*x = PauseMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -917,7 +1370,7 @@ func (x *PauseMirrorResponse) String() string {
 func (*PauseMirrorResponse) ProtoMessage() {}
 
 func (x *PauseMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -930,7 +1383,7 @@ func (x *PauseMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseMirrorResponse.ProtoReflect.Descriptor instead.
 func (*PauseMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{16}
 }
 
 // Request for `ResumeMirror`.
@@ -946,7 +1399,7 @@ type ResumeMirrorRequest struct {
 
 func (x *ResumeMirrorRequest) Reset() {
 	*x = ResumeMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +1411,7 @@ func (x *ResumeMirrorRequest) String() string {
 func (*ResumeMirrorRequest) ProtoMessage() {}
 
 func (x *ResumeMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +1424,7 @@ func (x *ResumeMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMirrorRequest.ProtoReflect.Descriptor instead.
 func (*ResumeMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ResumeMirrorRequest) GetName() string {
@@ -997,7 +1450,7 @@ type ResumeMirrorResponse struct {
 
 func (x *ResumeMirrorResponse) Reset() {
 	*x = ResumeMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1462,7 @@ func (x *ResumeMirrorResponse) String() string {
 func (*ResumeMirrorResponse) ProtoMessage() {}
 
 func (x *ResumeMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1475,7 @@ func (x *ResumeMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMirrorResponse.ProtoReflect.Descriptor instead.
 func (*ResumeMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{18}
 }
 
 // Request for `VerifyMirror`.
@@ -1032,15 +1485,18 @@ type VerifyMirrorRequest struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The topic's name at the source.
 	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
-	// The partition index.
-	Partition     int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The partition index. The call fails if it finds no difference, but cannot compare all offsets.
+	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	// Up to 100 partitions to compare in parallel. If there is any, `topic` and `partition` are
+	// ignored, and the response sets only `partitions`.
+	Partitions    []*SourcePartition `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VerifyMirrorRequest) Reset() {
 	*x = VerifyMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1508,7 @@ func (x *VerifyMirrorRequest) String() string {
 func (*VerifyMirrorRequest) ProtoMessage() {}
 
 func (x *VerifyMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1521,7 @@ func (x *VerifyMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyMirrorRequest.ProtoReflect.Descriptor instead.
 func (*VerifyMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *VerifyMirrorRequest) GetName() string {
@@ -1089,6 +1545,233 @@ func (x *VerifyMirrorRequest) GetPartition() int32 {
 	return 0
 }
 
+func (x *VerifyMirrorRequest) GetPartitions() []*SourcePartition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+// A partition of a mirror's source.
+type SourcePartition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic's name at the source.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The partition index.
+	Partition     int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SourcePartition) Reset() {
+	*x = SourcePartition{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SourcePartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SourcePartition) ProtoMessage() {}
+
+func (x *SourcePartition) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SourcePartition.ProtoReflect.Descriptor instead.
+func (*SourcePartition) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *SourcePartition) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *SourcePartition) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+// The result of comparing one partition with its source. The partition is copied only if it has no
+// `difference_offset`, no `uncompared` offsets and no `error`.
+type VerifiedPartition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first compared offset.
+	StartOffset int64 `protobuf:"varint,1,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// The offset after the last compared one.
+	EndOffset int64 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	// The number of records that were equal in the source and the copy.
+	EqualRecords int64 `protobuf:"varint,3,opt,name=equal_records,json=equalRecords,proto3" json:"equal_records,omitempty"`
+	// The first offset at which the source and the copy differ.
+	DifferenceOffset *int64 `protobuf:"varint,4,opt,name=difference_offset,json=differenceOffset,proto3,oneof" json:"difference_offset,omitempty"`
+	// A description of the difference at `difference_offset`.
+	Difference string `protobuf:"bytes,5,opt,name=difference,proto3" json:"difference,omitempty"`
+	// The offsets that could not be compared.
+	Uncompared []*UncomparedOffsets `protobuf:"bytes,6,rep,name=uncompared,proto3" json:"uncompared,omitempty"`
+	// The reason why the comparison has failed. No other field is then set.
+	Error         *string `protobuf:"bytes,7,opt,name=error,proto3,oneof" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifiedPartition) Reset() {
+	*x = VerifiedPartition{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifiedPartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifiedPartition) ProtoMessage() {}
+
+func (x *VerifiedPartition) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifiedPartition.ProtoReflect.Descriptor instead.
+func (*VerifiedPartition) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *VerifiedPartition) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *VerifiedPartition) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
+func (x *VerifiedPartition) GetEqualRecords() int64 {
+	if x != nil {
+		return x.EqualRecords
+	}
+	return 0
+}
+
+func (x *VerifiedPartition) GetDifferenceOffset() int64 {
+	if x != nil && x.DifferenceOffset != nil {
+		return *x.DifferenceOffset
+	}
+	return 0
+}
+
+func (x *VerifiedPartition) GetDifference() string {
+	if x != nil {
+		return x.Difference
+	}
+	return ""
+}
+
+func (x *VerifiedPartition) GetUncompared() []*UncomparedOffsets {
+	if x != nil {
+		return x.Uncompared
+	}
+	return nil
+}
+
+func (x *VerifiedPartition) GetError() string {
+	if x != nil && x.Error != nil {
+		return *x.Error
+	}
+	return ""
+}
+
+// A range of offsets that a verification could not compare.
+type UncomparedOffsets struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first offset.
+	StartOffset int64 `protobuf:"varint,1,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// The offset after the last one.
+	EndOffset int64 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	// The cause, with the remedy if there is one.
+	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UncomparedOffsets) Reset() {
+	*x = UncomparedOffsets{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UncomparedOffsets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UncomparedOffsets) ProtoMessage() {}
+
+func (x *UncomparedOffsets) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UncomparedOffsets.ProtoReflect.Descriptor instead.
+func (*UncomparedOffsets) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *UncomparedOffsets) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *UncomparedOffsets) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
+func (x *UncomparedOffsets) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 // Response for `VerifyMirror`.
 type VerifyMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1101,14 +1784,16 @@ type VerifyMirrorResponse struct {
 	// The first offset at which the source and the copy differ. Unset if they are equal.
 	DifferenceOffset *int64 `protobuf:"varint,4,opt,name=difference_offset,json=differenceOffset,proto3,oneof" json:"difference_offset,omitempty"`
 	// A description of the difference at `difference_offset`.
-	Difference    string `protobuf:"bytes,5,opt,name=difference,proto3" json:"difference,omitempty"`
+	Difference string `protobuf:"bytes,5,opt,name=difference,proto3" json:"difference,omitempty"`
+	// One result for each of the request's `partitions`, in their order.
+	Partitions    []*VerifiedPartition `protobuf:"bytes,6,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VerifyMirrorResponse) Reset() {
 	*x = VerifyMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1805,7 @@ func (x *VerifyMirrorResponse) String() string {
 func (*VerifyMirrorResponse) ProtoMessage() {}
 
 func (x *VerifyMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1818,7 @@ func (x *VerifyMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyMirrorResponse.ProtoReflect.Descriptor instead.
 func (*VerifyMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *VerifyMirrorResponse) GetStartOffset() int64 {
@@ -1171,6 +1856,13 @@ func (x *VerifyMirrorResponse) GetDifference() string {
 	return ""
 }
 
+func (x *VerifyMirrorResponse) GetPartitions() []*VerifiedPartition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
 // Request for `PromoteMirror`.
 type PromoteMirrorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1189,7 +1881,7 @@ type PromoteMirrorRequest struct {
 
 func (x *PromoteMirrorRequest) Reset() {
 	*x = PromoteMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1201,7 +1893,7 @@ func (x *PromoteMirrorRequest) String() string {
 func (*PromoteMirrorRequest) ProtoMessage() {}
 
 func (x *PromoteMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1214,7 +1906,7 @@ func (x *PromoteMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrorRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PromoteMirrorRequest) GetName() string {
@@ -1257,13 +1949,16 @@ type PromoteMirrorResponse struct {
 	Topics []*MirroredTopic `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
 	// The same as `Mirror.checkpoint_time_ms`.
 	CheckpointTimeMs *int64 `protobuf:"varint,4,opt,name=checkpoint_time_ms,json=checkpointTimeMs,proto3,oneof" json:"checkpoint_time_ms,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The selected topics, with their groups and queues. After a promotion with `accept_loss`, the
+	// items that are not copied are the possible loss.
+	Inventory     *MirrorInventory `protobuf:"bytes,5,opt,name=inventory,proto3" json:"inventory,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PromoteMirrorResponse) Reset() {
 	*x = PromoteMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1970,7 @@ func (x *PromoteMirrorResponse) String() string {
 func (*PromoteMirrorResponse) ProtoMessage() {}
 
 func (x *PromoteMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1983,7 @@ func (x *PromoteMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrorResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PromoteMirrorResponse) GetBlockers() []string {
@@ -1319,6 +2014,13 @@ func (x *PromoteMirrorResponse) GetCheckpointTimeMs() int64 {
 	return 0
 }
 
+func (x *PromoteMirrorResponse) GetInventory() *MirrorInventory {
+	if x != nil {
+		return x.Inventory
+	}
+	return nil
+}
+
 // Request for `DeleteMirror`.
 type DeleteMirrorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1330,7 +2032,7 @@ type DeleteMirrorRequest struct {
 
 func (x *DeleteMirrorRequest) Reset() {
 	*x = DeleteMirrorRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +2044,7 @@ func (x *DeleteMirrorRequest) String() string {
 func (*DeleteMirrorRequest) ProtoMessage() {}
 
 func (x *DeleteMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +2057,7 @@ func (x *DeleteMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMirrorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteMirrorRequest) GetName() string {
@@ -1374,7 +2076,7 @@ type DeleteMirrorResponse struct {
 
 func (x *DeleteMirrorResponse) Reset() {
 	*x = DeleteMirrorResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +2088,7 @@ func (x *DeleteMirrorResponse) String() string {
 func (*DeleteMirrorResponse) ProtoMessage() {}
 
 func (x *DeleteMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +2101,329 @@ func (x *DeleteMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMirrorResponse.ProtoReflect.Descriptor instead.
 func (*DeleteMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{27}
+}
+
+// The offsets of one partition that the new primary lacks.
+type UncopiedOffsets struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first such offset.
+	StartOffset int64 `protobuf:"varint,1,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// The end of the log. It equals `start_offset` if the new primary lacks nothing.
+	EndOffset int64 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	// Whether the log ends in an open transaction, or in records that are not replicated yet.
+	Unsettled     bool `protobuf:"varint,3,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UncopiedOffsets) Reset() {
+	*x = UncopiedOffsets{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UncopiedOffsets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UncopiedOffsets) ProtoMessage() {}
+
+func (x *UncopiedOffsets) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UncopiedOffsets.ProtoReflect.Descriptor instead.
+func (*UncopiedOffsets) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *UncopiedOffsets) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *UncopiedOffsets) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
+func (x *UncopiedOffsets) GetUnsettled() bool {
+	if x != nil {
+		return x.Unsettled
+	}
+	return false
+}
+
+// Request for `PlanReversal`.
+type PlanReversalRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic's UUID.
+	TopicId string `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	// The offset at which the new primary has promoted each partition. Empty if it has no promoted
+	// topic with this `MirroredTopic.source_topic_id`.
+	PromotedEnds []int64 `protobuf:"varint,2,rep,packed,name=promoted_ends,json=promotedEnds,proto3" json:"promoted_ends,omitempty"`
+	// The configuration of the new primary's mirror. Only its patterns of topics are used.
+	Config        *MirrorConfig `protobuf:"bytes,3,opt,name=config,proto3" json:"config,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanReversalRequest) Reset() {
+	*x = PlanReversalRequest{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanReversalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanReversalRequest) ProtoMessage() {}
+
+func (x *PlanReversalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanReversalRequest.ProtoReflect.Descriptor instead.
+func (*PlanReversalRequest) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PlanReversalRequest) GetTopicId() string {
+	if x != nil {
+		return x.TopicId
+	}
+	return ""
+}
+
+func (x *PlanReversalRequest) GetPromotedEnds() []int64 {
+	if x != nil {
+		return x.PromotedEnds
+	}
+	return nil
+}
+
+func (x *PlanReversalRequest) GetConfig() *MirrorConfig {
+	if x != nil {
+		return x.Config
+	}
+	return nil
+}
+
+// Response for `PlanReversal`.
+type PlanReversalResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The next step.
+	Step ReversalStep `protobuf:"varint,1,opt,name=step,proto3,enum=headwater.v1.ReversalStep" json:"step,omitempty"`
+	// The topic's revision.
+	Revision int64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Whether the ends are final: every leader rejects writes, and no partition is unsettled.
+	Stopped bool `protobuf:"varint,3,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	// Ordered by partition index. Empty for `REVERSAL_STEP_SKIP` and `REVERSAL_STEP_REPLACED`.
+	Partitions    []*UncopiedOffsets `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanReversalResponse) Reset() {
+	*x = PlanReversalResponse{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanReversalResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanReversalResponse) ProtoMessage() {}
+
+func (x *PlanReversalResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanReversalResponse.ProtoReflect.Descriptor instead.
+func (*PlanReversalResponse) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *PlanReversalResponse) GetStep() ReversalStep {
+	if x != nil {
+		return x.Step
+	}
+	return ReversalStep_REVERSAL_STEP_UNSPECIFIED
+}
+
+func (x *PlanReversalResponse) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *PlanReversalResponse) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
+}
+
+func (x *PlanReversalResponse) GetPartitions() []*UncopiedOffsets {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+// Request for `ReplaceTopic`.
+type ReplaceTopicRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A mirror of this cluster that has reached the new primary.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The topic's UUID.
+	TopicId string `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	// The same as `PlanReversalRequest.promoted_ends`.
+	PromotedEnds []int64 `protobuf:"varint,3,rep,packed,name=promoted_ends,json=promotedEnds,proto3" json:"promoted_ends,omitempty"`
+	// The call fails unless the topic still has this revision.
+	Revision int64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The offsets that the caller has saved, ordered by partition index. The call fails unless they
+	// cover all uncopied offsets.
+	Saved         []*UncopiedOffsets `protobuf:"bytes,5,rep,name=saved,proto3" json:"saved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceTopicRequest) Reset() {
+	*x = ReplaceTopicRequest{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceTopicRequest) ProtoMessage() {}
+
+func (x *ReplaceTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceTopicRequest.ProtoReflect.Descriptor instead.
+func (*ReplaceTopicRequest) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ReplaceTopicRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReplaceTopicRequest) GetTopicId() string {
+	if x != nil {
+		return x.TopicId
+	}
+	return ""
+}
+
+func (x *ReplaceTopicRequest) GetPromotedEnds() []int64 {
+	if x != nil {
+		return x.PromotedEnds
+	}
+	return nil
+}
+
+func (x *ReplaceTopicRequest) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ReplaceTopicRequest) GetSaved() []*UncopiedOffsets {
+	if x != nil {
+		return x.Saved
+	}
+	return nil
+}
+
+// Response for `ReplaceTopic`.
+type ReplaceTopicResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceTopicResponse) Reset() {
+	*x = ReplaceTopicResponse{}
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceTopicResponse) ProtoMessage() {}
+
+func (x *ReplaceTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceTopicResponse.ProtoReflect.Descriptor instead.
+func (*ReplaceTopicResponse) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{32}
 }
 
 // Request for `GetTopicReadOnly`.
@@ -1413,7 +2437,7 @@ type GetTopicReadOnlyRequest struct {
 
 func (x *GetTopicReadOnlyRequest) Reset() {
 	*x = GetTopicReadOnlyRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +2449,7 @@ func (x *GetTopicReadOnlyRequest) String() string {
 func (*GetTopicReadOnlyRequest) ProtoMessage() {}
 
 func (x *GetTopicReadOnlyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +2462,7 @@ func (x *GetTopicReadOnlyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicReadOnlyRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicReadOnlyRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetTopicReadOnlyRequest) GetTopic() string {
@@ -1461,7 +2485,7 @@ type GetTopicReadOnlyResponse struct {
 
 func (x *GetTopicReadOnlyResponse) Reset() {
 	*x = GetTopicReadOnlyResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +2497,7 @@ func (x *GetTopicReadOnlyResponse) String() string {
 func (*GetTopicReadOnlyResponse) ProtoMessage() {}
 
 func (x *GetTopicReadOnlyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +2510,7 @@ func (x *GetTopicReadOnlyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicReadOnlyResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicReadOnlyResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetTopicReadOnlyResponse) GetReadOnly() bool {
@@ -1516,7 +2540,7 @@ type SetTopicReadOnlyRequest struct {
 
 func (x *SetTopicReadOnlyRequest) Reset() {
 	*x = SetTopicReadOnlyRequest{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1528,7 +2552,7 @@ func (x *SetTopicReadOnlyRequest) String() string {
 func (*SetTopicReadOnlyRequest) ProtoMessage() {}
 
 func (x *SetTopicReadOnlyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1541,7 +2565,7 @@ func (x *SetTopicReadOnlyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicReadOnlyRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicReadOnlyRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{24}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SetTopicReadOnlyRequest) GetTopic() string {
@@ -1567,7 +2591,7 @@ type SetTopicReadOnlyResponse struct {
 
 func (x *SetTopicReadOnlyResponse) Reset() {
 	*x = SetTopicReadOnlyResponse{}
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +2603,7 @@ func (x *SetTopicReadOnlyResponse) String() string {
 func (*SetTopicReadOnlyResponse) ProtoMessage() {}
 
 func (x *SetTopicReadOnlyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_mirror_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_mirror_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +2616,7 @@ func (x *SetTopicReadOnlyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicReadOnlyResponse.ProtoReflect.Descriptor instead.
 func (*SetTopicReadOnlyResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{25}
+	return file_headwater_v1_mirror_service_proto_rawDescGZIP(), []int{36}
 }
 
 var File_headwater_v1_mirror_service_proto protoreflect.FileDescriptor
@@ -1613,7 +2637,7 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x14bytes_per_second_max\x18\b \x01(\x03R\x11bytesPerSecondMax\x1a=\n" +
 	"\x0fPrincipalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x03\n" +
 	"\x06Mirror\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\x06config\x18\x02 \x01(\v2\x1a.headwater.v1.MirrorConfigR\x06config\x12*\n" +
@@ -1622,8 +2646,30 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x12checkpoint_time_ms\x18\x05 \x01(\x03H\x00R\x10checkpointTimeMs\x88\x01\x01\x123\n" +
 	"\x06topics\x18\x06 \x03(\v2\x1b.headwater.v1.MirroredTopicR\x06topics\x12\x1a\n" +
 	"\bproblems\x18\a \x03(\tR\bproblems\x12\x18\n" +
-	"\aignored\x18\b \x03(\tR\aignoredB\x15\n" +
-	"\x13_checkpoint_time_ms\"\xe4\x02\n" +
+	"\aignored\x18\b \x03(\tR\aignored\x12;\n" +
+	"\tinventory\x18\t \x01(\v2\x1d.headwater.v1.MirrorInventoryR\tinventoryB\x15\n" +
+	"\x13_checkpoint_time_ms\"\x99\x02\n" +
+	"\x0fMirrorInventory\x12.\n" +
+	"\x05items\x18\x01 \x03(\v2\x18.headwater.v1.MirrorItemR\x05items\x122\n" +
+	"\x06topics\x18\x02 \x01(\v2\x1a.headwater.v1.MirrorCountsR\x06topics\x12:\n" +
+	"\n" +
+	"partitions\x18\x03 \x01(\v2\x1a.headwater.v1.MirrorCountsR\n" +
+	"partitions\x122\n" +
+	"\x06groups\x18\x04 \x01(\v2\x1a.headwater.v1.MirrorCountsR\x06groups\x122\n" +
+	"\x06queues\x18\x05 \x01(\v2\x1a.headwater.v1.MirrorCountsR\x06queues\"^\n" +
+	"\fMirrorCounts\x12\x16\n" +
+	"\x06copied\x18\x01 \x01(\x03R\x06copied\x12\x1c\n" +
+	"\tdifferent\x18\x02 \x01(\x03R\tdifferent\x12\x18\n" +
+	"\aunknown\x18\x03 \x01(\x03R\aunknown\"\xda\x01\n" +
+	"\n" +
+	"MirrorItem\x125\n" +
+	"\asubject\x18\x01 \x01(\x0e2\x1b.headwater.v1.MirrorSubjectR\asubject\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
+	"\tpartition\x18\x03 \x01(\x05H\x00R\tpartition\x88\x01\x01\x128\n" +
+	"\bcoverage\x18\x04 \x01(\x0e2\x1c.headwater.v1.MirrorCoverageR\bcoverage\x12\x16\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detailB\f\n" +
+	"\n" +
+	"_partition\"\x8c\x03\n" +
 	"\rMirroredTopic\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12!\n" +
 	"\fsource_topic\x18\x02 \x01(\tR\vsourceTopic\x12/\n" +
@@ -1634,7 +2680,8 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x12needs_verification\x18\a \x01(\bR\x11needsVerification\x12?\n" +
 	"\n" +
 	"partitions\x18\b \x03(\v2\x1f.headwater.v1.MirroredPartitionR\n" +
-	"partitionsB\x06\n" +
+	"partitions\x12&\n" +
+	"\x0fsource_topic_id\x18\t \x01(\tR\rsourceTopicIdB\x06\n" +
 	"\x04_lagB\x14\n" +
 	"\x12_caught_up_time_ms\"\xab\x01\n" +
 	"\x11MirroredPartition\x12\x1c\n" +
@@ -1651,9 +2698,10 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x13UpdateMirrorRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\x06config\x18\x02 \x01(\v2\x1a.headwater.v1.MirrorConfigR\x06config\"\x16\n" +
-	"\x14UpdateMirrorResponse\"&\n" +
+	"\x14UpdateMirrorResponse\"M\n" +
 	"\x10GetMirrorRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"A\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
+	"\x0etake_inventory\x18\x02 \x01(\bR\rtakeInventory\"A\n" +
 	"\x11GetMirrorResponse\x12,\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x14.headwater.v1.MirrorR\x06mirror\"\x14\n" +
 	"\x12ListMirrorsRequest\"E\n" +
@@ -1666,11 +2714,37 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x13ResumeMirrorRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\"\x16\n" +
-	"\x14ResumeMirrorResponse\"]\n" +
+	"\x14ResumeMirrorResponse\"\x9c\x01\n" +
 	"\x13VerifyMirrorRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
-	"\tpartition\x18\x03 \x01(\x05R\tpartition\"\xe5\x01\n" +
+	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12=\n" +
+	"\n" +
+	"partitions\x18\x04 \x03(\v2\x1d.headwater.v1.SourcePartitionR\n" +
+	"partitions\"E\n" +
+	"\x0fSourcePartition\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\"\xc8\x02\n" +
+	"\x11VerifiedPartition\x12!\n" +
+	"\fstart_offset\x18\x01 \x01(\x03R\vstartOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\x02 \x01(\x03R\tendOffset\x12#\n" +
+	"\requal_records\x18\x03 \x01(\x03R\fequalRecords\x120\n" +
+	"\x11difference_offset\x18\x04 \x01(\x03H\x00R\x10differenceOffset\x88\x01\x01\x12\x1e\n" +
+	"\n" +
+	"difference\x18\x05 \x01(\tR\n" +
+	"difference\x12?\n" +
+	"\n" +
+	"uncompared\x18\x06 \x03(\v2\x1f.headwater.v1.UncomparedOffsetsR\n" +
+	"uncompared\x12\x19\n" +
+	"\x05error\x18\a \x01(\tH\x01R\x05error\x88\x01\x01B\x14\n" +
+	"\x12_difference_offsetB\b\n" +
+	"\x06_error\"k\n" +
+	"\x11UncomparedOffsets\x12!\n" +
+	"\fstart_offset\x18\x01 \x01(\x03R\vstartOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\x02 \x01(\x03R\tendOffset\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xa6\x02\n" +
 	"\x14VerifyMirrorResponse\x12!\n" +
 	"\fstart_offset\x18\x01 \x01(\x03R\vstartOffset\x12\x1d\n" +
 	"\n" +
@@ -1679,23 +2753,50 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x11difference_offset\x18\x04 \x01(\x03H\x00R\x10differenceOffset\x88\x01\x01\x12\x1e\n" +
 	"\n" +
 	"difference\x18\x05 \x01(\tR\n" +
-	"differenceB\x14\n" +
+	"difference\x12?\n" +
+	"\n" +
+	"partitions\x18\x06 \x03(\v2\x1f.headwater.v1.VerifiedPartitionR\n" +
+	"partitionsB\x14\n" +
 	"\x12_difference_offset\"\x88\x01\n" +
 	"\x14PromoteMirrorRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12\x1f\n" +
 	"\vaccept_loss\x18\x03 \x01(\bR\n" +
 	"acceptLoss\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xce\x01\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x8b\x02\n" +
 	"\x15PromoteMirrorResponse\x12\x1a\n" +
 	"\bblockers\x18\x01 \x03(\tR\bblockers\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x123\n" +
 	"\x06topics\x18\x03 \x03(\v2\x1b.headwater.v1.MirroredTopicR\x06topics\x121\n" +
-	"\x12checkpoint_time_ms\x18\x04 \x01(\x03H\x00R\x10checkpointTimeMs\x88\x01\x01B\x15\n" +
+	"\x12checkpoint_time_ms\x18\x04 \x01(\x03H\x00R\x10checkpointTimeMs\x88\x01\x01\x12;\n" +
+	"\tinventory\x18\x05 \x01(\v2\x1d.headwater.v1.MirrorInventoryR\tinventoryB\x15\n" +
 	"\x13_checkpoint_time_ms\")\n" +
 	"\x13DeleteMirrorRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x16\n" +
-	"\x14DeleteMirrorResponse\"/\n" +
+	"\x14DeleteMirrorResponse\"q\n" +
+	"\x0fUncopiedOffsets\x12!\n" +
+	"\fstart_offset\x18\x01 \x01(\x03R\vstartOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\x02 \x01(\x03R\tendOffset\x12\x1c\n" +
+	"\tunsettled\x18\x03 \x01(\bR\tunsettled\"\x89\x01\n" +
+	"\x13PlanReversalRequest\x12\x19\n" +
+	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12#\n" +
+	"\rpromoted_ends\x18\x02 \x03(\x03R\fpromotedEnds\x122\n" +
+	"\x06config\x18\x03 \x01(\v2\x1a.headwater.v1.MirrorConfigR\x06config\"\xbb\x01\n" +
+	"\x14PlanReversalResponse\x12.\n" +
+	"\x04step\x18\x01 \x01(\x0e2\x1a.headwater.v1.ReversalStepR\x04step\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x03R\brevision\x12\x18\n" +
+	"\astopped\x18\x03 \x01(\bR\astopped\x12=\n" +
+	"\n" +
+	"partitions\x18\x04 \x03(\v2\x1d.headwater.v1.UncopiedOffsetsR\n" +
+	"partitions\"\xba\x01\n" +
+	"\x13ReplaceTopicRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12#\n" +
+	"\rpromoted_ends\x18\x03 \x03(\x03R\fpromotedEnds\x12\x1a\n" +
+	"\brevision\x18\x04 \x01(\x03R\brevision\x123\n" +
+	"\x05saved\x18\x05 \x03(\v2\x1d.headwater.v1.UncopiedOffsetsR\x05saved\"\x16\n" +
+	"\x14ReplaceTopicResponse\"/\n" +
 	"\x17GetTopicReadOnlyRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\"O\n" +
 	"\x18GetTopicReadOnlyResponse\x12\x1b\n" +
@@ -1704,14 +2805,35 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\x17SetTopicReadOnlyRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1b\n" +
 	"\tread_only\x18\x02 \x01(\bR\breadOnly\"\x1a\n" +
-	"\x18SetTopicReadOnlyResponse*\xb1\x01\n" +
+	"\x18SetTopicReadOnlyResponse*\xf8\x01\n" +
+	"\rMirrorSubject\x12\x1e\n" +
+	"\x1aMIRROR_SUBJECT_UNSPECIFIED\x10\x00\x12\x1d\n" +
+	"\x19MIRROR_SUBJECT_ALL_TOPICS\x10\x01\x12\x18\n" +
+	"\x14MIRROR_SUBJECT_TOPIC\x10\x02\x12\x1c\n" +
+	"\x18MIRROR_SUBJECT_PARTITION\x10\x03\x12\x1d\n" +
+	"\x19MIRROR_SUBJECT_ALL_GROUPS\x10\x04\x12\x18\n" +
+	"\x14MIRROR_SUBJECT_GROUP\x10\x05\x12\x1d\n" +
+	"\x19MIRROR_SUBJECT_ALL_QUEUES\x10\x06\x12\x18\n" +
+	"\x14MIRROR_SUBJECT_QUEUE\x10\a*\x89\x01\n" +
+	"\x0eMirrorCoverage\x12\x1f\n" +
+	"\x1bMIRROR_COVERAGE_UNSPECIFIED\x10\x00\x12\x1a\n" +
+	"\x16MIRROR_COVERAGE_COPIED\x10\x01\x12\x1d\n" +
+	"\x19MIRROR_COVERAGE_DIFFERENT\x10\x02\x12\x1b\n" +
+	"\x17MIRROR_COVERAGE_UNKNOWN\x10\x03*\xb1\x01\n" +
 	"\vMirrorState\x12\x1c\n" +
 	"\x18MIRROR_STATE_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17MIRROR_STATE_FIRST_COPY\x10\x01\x12\x1a\n" +
 	"\x16MIRROR_STATE_MIRRORING\x10\x02\x12\x17\n" +
 	"\x13MIRROR_STATE_PAUSED\x10\x03\x12\x17\n" +
 	"\x13MIRROR_STATE_FAILED\x10\x04\x12\x19\n" +
-	"\x15MIRROR_STATE_PROMOTED\x10\x052\xd8\a\n" +
+	"\x15MIRROR_STATE_PROMOTED\x10\x05*\xb0\x01\n" +
+	"\fReversalStep\x12\x1d\n" +
+	"\x19REVERSAL_STEP_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12REVERSAL_STEP_SKIP\x10\x01\x12\x1a\n" +
+	"\x16REVERSAL_STEP_CONTINUE\x10\x02\x12\x19\n" +
+	"\x15REVERSAL_STEP_REPLACE\x10\x03\x12\x1a\n" +
+	"\x16REVERSAL_STEP_REPLACED\x10\x04\x12\x16\n" +
+	"\x12REVERSAL_STEP_KEEP\x10\x052\x86\t\n" +
 	"\rMirrorService\x12U\n" +
 	"\fCreateMirror\x12!.headwater.v1.CreateMirrorRequest\x1a\".headwater.v1.CreateMirrorResponse\x12U\n" +
 	"\fUpdateMirror\x12!.headwater.v1.UpdateMirrorRequest\x1a\".headwater.v1.UpdateMirrorResponse\x12L\n" +
@@ -1721,7 +2843,9 @@ const file_headwater_v1_mirror_service_proto_rawDesc = "" +
 	"\fResumeMirror\x12!.headwater.v1.ResumeMirrorRequest\x1a\".headwater.v1.ResumeMirrorResponse\x12U\n" +
 	"\fVerifyMirror\x12!.headwater.v1.VerifyMirrorRequest\x1a\".headwater.v1.VerifyMirrorResponse\x12X\n" +
 	"\rPromoteMirror\x12\".headwater.v1.PromoteMirrorRequest\x1a#.headwater.v1.PromoteMirrorResponse\x12U\n" +
-	"\fDeleteMirror\x12!.headwater.v1.DeleteMirrorRequest\x1a\".headwater.v1.DeleteMirrorResponse\x12a\n" +
+	"\fDeleteMirror\x12!.headwater.v1.DeleteMirrorRequest\x1a\".headwater.v1.DeleteMirrorResponse\x12U\n" +
+	"\fPlanReversal\x12!.headwater.v1.PlanReversalRequest\x1a\".headwater.v1.PlanReversalResponse\x12U\n" +
+	"\fReplaceTopic\x12!.headwater.v1.ReplaceTopicRequest\x1a\".headwater.v1.ReplaceTopicResponse\x12a\n" +
 	"\x10GetTopicReadOnly\x12%.headwater.v1.GetTopicReadOnlyRequest\x1a&.headwater.v1.GetTopicReadOnlyResponse\x12a\n" +
 	"\x10SetTopicReadOnly\x12%.headwater.v1.SetTopicReadOnlyRequest\x1a&.headwater.v1.SetTopicReadOnlyResponseB0Z.headwater.dev/sdk/gen/headwater/v1;headwaterv1b\x06proto3"
 
@@ -1737,76 +2861,110 @@ func file_headwater_v1_mirror_service_proto_rawDescGZIP() []byte {
 	return file_headwater_v1_mirror_service_proto_rawDescData
 }
 
-var file_headwater_v1_mirror_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_headwater_v1_mirror_service_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_headwater_v1_mirror_service_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_headwater_v1_mirror_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_headwater_v1_mirror_service_proto_goTypes = []any{
-	(MirrorState)(0),                 // 0: headwater.v1.MirrorState
-	(*MirrorConfig)(nil),             // 1: headwater.v1.MirrorConfig
-	(*Mirror)(nil),                   // 2: headwater.v1.Mirror
-	(*MirroredTopic)(nil),            // 3: headwater.v1.MirroredTopic
-	(*MirroredPartition)(nil),        // 4: headwater.v1.MirroredPartition
-	(*CreateMirrorRequest)(nil),      // 5: headwater.v1.CreateMirrorRequest
-	(*CreateMirrorResponse)(nil),     // 6: headwater.v1.CreateMirrorResponse
-	(*UpdateMirrorRequest)(nil),      // 7: headwater.v1.UpdateMirrorRequest
-	(*UpdateMirrorResponse)(nil),     // 8: headwater.v1.UpdateMirrorResponse
-	(*GetMirrorRequest)(nil),         // 9: headwater.v1.GetMirrorRequest
-	(*GetMirrorResponse)(nil),        // 10: headwater.v1.GetMirrorResponse
-	(*ListMirrorsRequest)(nil),       // 11: headwater.v1.ListMirrorsRequest
-	(*ListMirrorsResponse)(nil),      // 12: headwater.v1.ListMirrorsResponse
-	(*PauseMirrorRequest)(nil),       // 13: headwater.v1.PauseMirrorRequest
-	(*PauseMirrorResponse)(nil),      // 14: headwater.v1.PauseMirrorResponse
-	(*ResumeMirrorRequest)(nil),      // 15: headwater.v1.ResumeMirrorRequest
-	(*ResumeMirrorResponse)(nil),     // 16: headwater.v1.ResumeMirrorResponse
-	(*VerifyMirrorRequest)(nil),      // 17: headwater.v1.VerifyMirrorRequest
-	(*VerifyMirrorResponse)(nil),     // 18: headwater.v1.VerifyMirrorResponse
-	(*PromoteMirrorRequest)(nil),     // 19: headwater.v1.PromoteMirrorRequest
-	(*PromoteMirrorResponse)(nil),    // 20: headwater.v1.PromoteMirrorResponse
-	(*DeleteMirrorRequest)(nil),      // 21: headwater.v1.DeleteMirrorRequest
-	(*DeleteMirrorResponse)(nil),     // 22: headwater.v1.DeleteMirrorResponse
-	(*GetTopicReadOnlyRequest)(nil),  // 23: headwater.v1.GetTopicReadOnlyRequest
-	(*GetTopicReadOnlyResponse)(nil), // 24: headwater.v1.GetTopicReadOnlyResponse
-	(*SetTopicReadOnlyRequest)(nil),  // 25: headwater.v1.SetTopicReadOnlyRequest
-	(*SetTopicReadOnlyResponse)(nil), // 26: headwater.v1.SetTopicReadOnlyResponse
-	nil,                              // 27: headwater.v1.MirrorConfig.PrincipalsEntry
+	(MirrorSubject)(0),               // 0: headwater.v1.MirrorSubject
+	(MirrorCoverage)(0),              // 1: headwater.v1.MirrorCoverage
+	(MirrorState)(0),                 // 2: headwater.v1.MirrorState
+	(ReversalStep)(0),                // 3: headwater.v1.ReversalStep
+	(*MirrorConfig)(nil),             // 4: headwater.v1.MirrorConfig
+	(*Mirror)(nil),                   // 5: headwater.v1.Mirror
+	(*MirrorInventory)(nil),          // 6: headwater.v1.MirrorInventory
+	(*MirrorCounts)(nil),             // 7: headwater.v1.MirrorCounts
+	(*MirrorItem)(nil),               // 8: headwater.v1.MirrorItem
+	(*MirroredTopic)(nil),            // 9: headwater.v1.MirroredTopic
+	(*MirroredPartition)(nil),        // 10: headwater.v1.MirroredPartition
+	(*CreateMirrorRequest)(nil),      // 11: headwater.v1.CreateMirrorRequest
+	(*CreateMirrorResponse)(nil),     // 12: headwater.v1.CreateMirrorResponse
+	(*UpdateMirrorRequest)(nil),      // 13: headwater.v1.UpdateMirrorRequest
+	(*UpdateMirrorResponse)(nil),     // 14: headwater.v1.UpdateMirrorResponse
+	(*GetMirrorRequest)(nil),         // 15: headwater.v1.GetMirrorRequest
+	(*GetMirrorResponse)(nil),        // 16: headwater.v1.GetMirrorResponse
+	(*ListMirrorsRequest)(nil),       // 17: headwater.v1.ListMirrorsRequest
+	(*ListMirrorsResponse)(nil),      // 18: headwater.v1.ListMirrorsResponse
+	(*PauseMirrorRequest)(nil),       // 19: headwater.v1.PauseMirrorRequest
+	(*PauseMirrorResponse)(nil),      // 20: headwater.v1.PauseMirrorResponse
+	(*ResumeMirrorRequest)(nil),      // 21: headwater.v1.ResumeMirrorRequest
+	(*ResumeMirrorResponse)(nil),     // 22: headwater.v1.ResumeMirrorResponse
+	(*VerifyMirrorRequest)(nil),      // 23: headwater.v1.VerifyMirrorRequest
+	(*SourcePartition)(nil),          // 24: headwater.v1.SourcePartition
+	(*VerifiedPartition)(nil),        // 25: headwater.v1.VerifiedPartition
+	(*UncomparedOffsets)(nil),        // 26: headwater.v1.UncomparedOffsets
+	(*VerifyMirrorResponse)(nil),     // 27: headwater.v1.VerifyMirrorResponse
+	(*PromoteMirrorRequest)(nil),     // 28: headwater.v1.PromoteMirrorRequest
+	(*PromoteMirrorResponse)(nil),    // 29: headwater.v1.PromoteMirrorResponse
+	(*DeleteMirrorRequest)(nil),      // 30: headwater.v1.DeleteMirrorRequest
+	(*DeleteMirrorResponse)(nil),     // 31: headwater.v1.DeleteMirrorResponse
+	(*UncopiedOffsets)(nil),          // 32: headwater.v1.UncopiedOffsets
+	(*PlanReversalRequest)(nil),      // 33: headwater.v1.PlanReversalRequest
+	(*PlanReversalResponse)(nil),     // 34: headwater.v1.PlanReversalResponse
+	(*ReplaceTopicRequest)(nil),      // 35: headwater.v1.ReplaceTopicRequest
+	(*ReplaceTopicResponse)(nil),     // 36: headwater.v1.ReplaceTopicResponse
+	(*GetTopicReadOnlyRequest)(nil),  // 37: headwater.v1.GetTopicReadOnlyRequest
+	(*GetTopicReadOnlyResponse)(nil), // 38: headwater.v1.GetTopicReadOnlyResponse
+	(*SetTopicReadOnlyRequest)(nil),  // 39: headwater.v1.SetTopicReadOnlyRequest
+	(*SetTopicReadOnlyResponse)(nil), // 40: headwater.v1.SetTopicReadOnlyResponse
+	nil,                              // 41: headwater.v1.MirrorConfig.PrincipalsEntry
 }
 var file_headwater_v1_mirror_service_proto_depIdxs = []int32{
-	27, // 0: headwater.v1.MirrorConfig.principals:type_name -> headwater.v1.MirrorConfig.PrincipalsEntry
-	1,  // 1: headwater.v1.Mirror.config:type_name -> headwater.v1.MirrorConfig
-	3,  // 2: headwater.v1.Mirror.topics:type_name -> headwater.v1.MirroredTopic
-	0,  // 3: headwater.v1.MirroredTopic.state:type_name -> headwater.v1.MirrorState
-	4,  // 4: headwater.v1.MirroredTopic.partitions:type_name -> headwater.v1.MirroredPartition
-	1,  // 5: headwater.v1.CreateMirrorRequest.config:type_name -> headwater.v1.MirrorConfig
-	1,  // 6: headwater.v1.UpdateMirrorRequest.config:type_name -> headwater.v1.MirrorConfig
-	2,  // 7: headwater.v1.GetMirrorResponse.mirror:type_name -> headwater.v1.Mirror
-	2,  // 8: headwater.v1.ListMirrorsResponse.mirrors:type_name -> headwater.v1.Mirror
-	3,  // 9: headwater.v1.PromoteMirrorResponse.topics:type_name -> headwater.v1.MirroredTopic
-	5,  // 10: headwater.v1.MirrorService.CreateMirror:input_type -> headwater.v1.CreateMirrorRequest
-	7,  // 11: headwater.v1.MirrorService.UpdateMirror:input_type -> headwater.v1.UpdateMirrorRequest
-	9,  // 12: headwater.v1.MirrorService.GetMirror:input_type -> headwater.v1.GetMirrorRequest
-	11, // 13: headwater.v1.MirrorService.ListMirrors:input_type -> headwater.v1.ListMirrorsRequest
-	13, // 14: headwater.v1.MirrorService.PauseMirror:input_type -> headwater.v1.PauseMirrorRequest
-	15, // 15: headwater.v1.MirrorService.ResumeMirror:input_type -> headwater.v1.ResumeMirrorRequest
-	17, // 16: headwater.v1.MirrorService.VerifyMirror:input_type -> headwater.v1.VerifyMirrorRequest
-	19, // 17: headwater.v1.MirrorService.PromoteMirror:input_type -> headwater.v1.PromoteMirrorRequest
-	21, // 18: headwater.v1.MirrorService.DeleteMirror:input_type -> headwater.v1.DeleteMirrorRequest
-	23, // 19: headwater.v1.MirrorService.GetTopicReadOnly:input_type -> headwater.v1.GetTopicReadOnlyRequest
-	25, // 20: headwater.v1.MirrorService.SetTopicReadOnly:input_type -> headwater.v1.SetTopicReadOnlyRequest
-	6,  // 21: headwater.v1.MirrorService.CreateMirror:output_type -> headwater.v1.CreateMirrorResponse
-	8,  // 22: headwater.v1.MirrorService.UpdateMirror:output_type -> headwater.v1.UpdateMirrorResponse
-	10, // 23: headwater.v1.MirrorService.GetMirror:output_type -> headwater.v1.GetMirrorResponse
-	12, // 24: headwater.v1.MirrorService.ListMirrors:output_type -> headwater.v1.ListMirrorsResponse
-	14, // 25: headwater.v1.MirrorService.PauseMirror:output_type -> headwater.v1.PauseMirrorResponse
-	16, // 26: headwater.v1.MirrorService.ResumeMirror:output_type -> headwater.v1.ResumeMirrorResponse
-	18, // 27: headwater.v1.MirrorService.VerifyMirror:output_type -> headwater.v1.VerifyMirrorResponse
-	20, // 28: headwater.v1.MirrorService.PromoteMirror:output_type -> headwater.v1.PromoteMirrorResponse
-	22, // 29: headwater.v1.MirrorService.DeleteMirror:output_type -> headwater.v1.DeleteMirrorResponse
-	24, // 30: headwater.v1.MirrorService.GetTopicReadOnly:output_type -> headwater.v1.GetTopicReadOnlyResponse
-	26, // 31: headwater.v1.MirrorService.SetTopicReadOnly:output_type -> headwater.v1.SetTopicReadOnlyResponse
-	21, // [21:32] is the sub-list for method output_type
-	10, // [10:21] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	41, // 0: headwater.v1.MirrorConfig.principals:type_name -> headwater.v1.MirrorConfig.PrincipalsEntry
+	4,  // 1: headwater.v1.Mirror.config:type_name -> headwater.v1.MirrorConfig
+	9,  // 2: headwater.v1.Mirror.topics:type_name -> headwater.v1.MirroredTopic
+	6,  // 3: headwater.v1.Mirror.inventory:type_name -> headwater.v1.MirrorInventory
+	8,  // 4: headwater.v1.MirrorInventory.items:type_name -> headwater.v1.MirrorItem
+	7,  // 5: headwater.v1.MirrorInventory.topics:type_name -> headwater.v1.MirrorCounts
+	7,  // 6: headwater.v1.MirrorInventory.partitions:type_name -> headwater.v1.MirrorCounts
+	7,  // 7: headwater.v1.MirrorInventory.groups:type_name -> headwater.v1.MirrorCounts
+	7,  // 8: headwater.v1.MirrorInventory.queues:type_name -> headwater.v1.MirrorCounts
+	0,  // 9: headwater.v1.MirrorItem.subject:type_name -> headwater.v1.MirrorSubject
+	1,  // 10: headwater.v1.MirrorItem.coverage:type_name -> headwater.v1.MirrorCoverage
+	2,  // 11: headwater.v1.MirroredTopic.state:type_name -> headwater.v1.MirrorState
+	10, // 12: headwater.v1.MirroredTopic.partitions:type_name -> headwater.v1.MirroredPartition
+	4,  // 13: headwater.v1.CreateMirrorRequest.config:type_name -> headwater.v1.MirrorConfig
+	4,  // 14: headwater.v1.UpdateMirrorRequest.config:type_name -> headwater.v1.MirrorConfig
+	5,  // 15: headwater.v1.GetMirrorResponse.mirror:type_name -> headwater.v1.Mirror
+	5,  // 16: headwater.v1.ListMirrorsResponse.mirrors:type_name -> headwater.v1.Mirror
+	24, // 17: headwater.v1.VerifyMirrorRequest.partitions:type_name -> headwater.v1.SourcePartition
+	26, // 18: headwater.v1.VerifiedPartition.uncompared:type_name -> headwater.v1.UncomparedOffsets
+	25, // 19: headwater.v1.VerifyMirrorResponse.partitions:type_name -> headwater.v1.VerifiedPartition
+	9,  // 20: headwater.v1.PromoteMirrorResponse.topics:type_name -> headwater.v1.MirroredTopic
+	6,  // 21: headwater.v1.PromoteMirrorResponse.inventory:type_name -> headwater.v1.MirrorInventory
+	4,  // 22: headwater.v1.PlanReversalRequest.config:type_name -> headwater.v1.MirrorConfig
+	3,  // 23: headwater.v1.PlanReversalResponse.step:type_name -> headwater.v1.ReversalStep
+	32, // 24: headwater.v1.PlanReversalResponse.partitions:type_name -> headwater.v1.UncopiedOffsets
+	32, // 25: headwater.v1.ReplaceTopicRequest.saved:type_name -> headwater.v1.UncopiedOffsets
+	11, // 26: headwater.v1.MirrorService.CreateMirror:input_type -> headwater.v1.CreateMirrorRequest
+	13, // 27: headwater.v1.MirrorService.UpdateMirror:input_type -> headwater.v1.UpdateMirrorRequest
+	15, // 28: headwater.v1.MirrorService.GetMirror:input_type -> headwater.v1.GetMirrorRequest
+	17, // 29: headwater.v1.MirrorService.ListMirrors:input_type -> headwater.v1.ListMirrorsRequest
+	19, // 30: headwater.v1.MirrorService.PauseMirror:input_type -> headwater.v1.PauseMirrorRequest
+	21, // 31: headwater.v1.MirrorService.ResumeMirror:input_type -> headwater.v1.ResumeMirrorRequest
+	23, // 32: headwater.v1.MirrorService.VerifyMirror:input_type -> headwater.v1.VerifyMirrorRequest
+	28, // 33: headwater.v1.MirrorService.PromoteMirror:input_type -> headwater.v1.PromoteMirrorRequest
+	30, // 34: headwater.v1.MirrorService.DeleteMirror:input_type -> headwater.v1.DeleteMirrorRequest
+	33, // 35: headwater.v1.MirrorService.PlanReversal:input_type -> headwater.v1.PlanReversalRequest
+	35, // 36: headwater.v1.MirrorService.ReplaceTopic:input_type -> headwater.v1.ReplaceTopicRequest
+	37, // 37: headwater.v1.MirrorService.GetTopicReadOnly:input_type -> headwater.v1.GetTopicReadOnlyRequest
+	39, // 38: headwater.v1.MirrorService.SetTopicReadOnly:input_type -> headwater.v1.SetTopicReadOnlyRequest
+	12, // 39: headwater.v1.MirrorService.CreateMirror:output_type -> headwater.v1.CreateMirrorResponse
+	14, // 40: headwater.v1.MirrorService.UpdateMirror:output_type -> headwater.v1.UpdateMirrorResponse
+	16, // 41: headwater.v1.MirrorService.GetMirror:output_type -> headwater.v1.GetMirrorResponse
+	18, // 42: headwater.v1.MirrorService.ListMirrors:output_type -> headwater.v1.ListMirrorsResponse
+	20, // 43: headwater.v1.MirrorService.PauseMirror:output_type -> headwater.v1.PauseMirrorResponse
+	22, // 44: headwater.v1.MirrorService.ResumeMirror:output_type -> headwater.v1.ResumeMirrorResponse
+	27, // 45: headwater.v1.MirrorService.VerifyMirror:output_type -> headwater.v1.VerifyMirrorResponse
+	29, // 46: headwater.v1.MirrorService.PromoteMirror:output_type -> headwater.v1.PromoteMirrorResponse
+	31, // 47: headwater.v1.MirrorService.DeleteMirror:output_type -> headwater.v1.DeleteMirrorResponse
+	34, // 48: headwater.v1.MirrorService.PlanReversal:output_type -> headwater.v1.PlanReversalResponse
+	36, // 49: headwater.v1.MirrorService.ReplaceTopic:output_type -> headwater.v1.ReplaceTopicResponse
+	38, // 50: headwater.v1.MirrorService.GetTopicReadOnly:output_type -> headwater.v1.GetTopicReadOnlyResponse
+	40, // 51: headwater.v1.MirrorService.SetTopicReadOnly:output_type -> headwater.v1.SetTopicReadOnlyResponse
+	39, // [39:52] is the sub-list for method output_type
+	26, // [26:39] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_mirror_service_proto_init() }
@@ -1815,17 +2973,19 @@ func file_headwater_v1_mirror_service_proto_init() {
 		return
 	}
 	file_headwater_v1_mirror_service_proto_msgTypes[1].OneofWrappers = []any{}
-	file_headwater_v1_mirror_service_proto_msgTypes[2].OneofWrappers = []any{}
-	file_headwater_v1_mirror_service_proto_msgTypes[3].OneofWrappers = []any{}
-	file_headwater_v1_mirror_service_proto_msgTypes[17].OneofWrappers = []any{}
-	file_headwater_v1_mirror_service_proto_msgTypes[19].OneofWrappers = []any{}
+	file_headwater_v1_mirror_service_proto_msgTypes[4].OneofWrappers = []any{}
+	file_headwater_v1_mirror_service_proto_msgTypes[5].OneofWrappers = []any{}
+	file_headwater_v1_mirror_service_proto_msgTypes[6].OneofWrappers = []any{}
+	file_headwater_v1_mirror_service_proto_msgTypes[21].OneofWrappers = []any{}
+	file_headwater_v1_mirror_service_proto_msgTypes[23].OneofWrappers = []any{}
+	file_headwater_v1_mirror_service_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_mirror_service_proto_rawDesc), len(file_headwater_v1_mirror_service_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   27,
+			NumEnums:      4,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -28,6 +28,8 @@ const (
 	MirrorService_VerifyMirror_FullMethodName     = "/headwater.v1.MirrorService/VerifyMirror"
 	MirrorService_PromoteMirror_FullMethodName    = "/headwater.v1.MirrorService/PromoteMirror"
 	MirrorService_DeleteMirror_FullMethodName     = "/headwater.v1.MirrorService/DeleteMirror"
+	MirrorService_PlanReversal_FullMethodName     = "/headwater.v1.MirrorService/PlanReversal"
+	MirrorService_ReplaceTopic_FullMethodName     = "/headwater.v1.MirrorService/ReplaceTopic"
 	MirrorService_GetTopicReadOnly_FullMethodName = "/headwater.v1.MirrorService/GetTopicReadOnly"
 	MirrorService_SetTopicReadOnly_FullMethodName = "/headwater.v1.MirrorService/SetTopicReadOnly"
 )
@@ -51,8 +53,9 @@ type MirrorServiceClient interface {
 	PauseMirror(ctx context.Context, in *PauseMirrorRequest, opts ...grpc.CallOption) (*PauseMirrorResponse, error)
 	// Resumes copying.
 	ResumeMirror(ctx context.Context, in *ResumeMirrorRequest, opts ...grpc.CallOption) (*ResumeMirrorResponse, error)
-	// Compares one partition with its source. The broker reads all records of both, so set a long
-	// deadline.
+	// Compares partitions with their source, up to the source's ends at the start of the call. The
+	// broker reads all records of both, so set a long deadline. A planned promotion blocks on a
+	// difference that this call has found.
 	VerifyMirror(ctx context.Context, in *VerifyMirrorRequest, opts ...grpc.CallOption) (*VerifyMirrorResponse, error)
 	// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned
 	// promotion (one without `accept_loss`) takes at least 10 seconds. An interrupted call can be
@@ -60,6 +63,13 @@ type MirrorServiceClient interface {
 	PromoteMirror(ctx context.Context, in *PromoteMirrorRequest, opts ...grpc.CallOption) (*PromoteMirrorResponse, error)
 	// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
 	DeleteMirror(ctx context.Context, in *DeleteMirrorRequest, opts ...grpc.CallOption) (*DeleteMirrorResponse, error)
+	// Returns the records of a former primary's topic that the new primary lacks, and the step that
+	// prepares the topic for a mirror in the reverse direction. It changes nothing.
+	PlanReversal(ctx context.Context, in *PlanReversalRequest, opts ...grpc.CallOption) (*PlanReversalResponse, error)
+	// Replaces a read-only topic with an empty one, which a mirror fills with the records that both
+	// clusters share. The mirror then deletes the replaced topic with its uncopied records, so save
+	// those first. An interrupted call can be repeated.
+	ReplaceTopic(ctx context.Context, in *ReplaceTopicRequest, opts ...grpc.CallOption) (*ReplaceTopicResponse, error)
 	// Returns whether a topic is read-only, and which mirror writes it.
 	GetTopicReadOnly(ctx context.Context, in *GetTopicReadOnlyRequest, opts ...grpc.CallOption) (*GetTopicReadOnlyResponse, error)
 	// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
@@ -164,6 +174,26 @@ func (c *mirrorServiceClient) DeleteMirror(ctx context.Context, in *DeleteMirror
 	return out, nil
 }
 
+func (c *mirrorServiceClient) PlanReversal(ctx context.Context, in *PlanReversalRequest, opts ...grpc.CallOption) (*PlanReversalResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PlanReversalResponse)
+	err := c.cc.Invoke(ctx, MirrorService_PlanReversal_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *mirrorServiceClient) ReplaceTopic(ctx context.Context, in *ReplaceTopicRequest, opts ...grpc.CallOption) (*ReplaceTopicResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReplaceTopicResponse)
+	err := c.cc.Invoke(ctx, MirrorService_ReplaceTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *mirrorServiceClient) GetTopicReadOnly(ctx context.Context, in *GetTopicReadOnlyRequest, opts ...grpc.CallOption) (*GetTopicReadOnlyResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(GetTopicReadOnlyResponse)
@@ -203,8 +233,9 @@ type MirrorServiceServer interface {
 	PauseMirror(context.Context, *PauseMirrorRequest) (*PauseMirrorResponse, error)
 	// Resumes copying.
 	ResumeMirror(context.Context, *ResumeMirrorRequest) (*ResumeMirrorResponse, error)
-	// Compares one partition with its source. The broker reads all records of both, so set a long
-	// deadline.
+	// Compares partitions with their source, up to the source's ends at the start of the call. The
+	// broker reads all records of both, so set a long deadline. A planned promotion blocks on a
+	// difference that this call has found.
 	VerifyMirror(context.Context, *VerifyMirrorRequest) (*VerifyMirrorResponse, error)
 	// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned
 	// promotion (one without `accept_loss`) takes at least 10 seconds. An interrupted call can be
@@ -212,6 +243,13 @@ type MirrorServiceServer interface {
 	PromoteMirror(context.Context, *PromoteMirrorRequest) (*PromoteMirrorResponse, error)
 	// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
 	DeleteMirror(context.Context, *DeleteMirrorRequest) (*DeleteMirrorResponse, error)
+	// Returns the records of a former primary's topic that the new primary lacks, and the step that
+	// prepares the topic for a mirror in the reverse direction. It changes nothing.
+	PlanReversal(context.Context, *PlanReversalRequest) (*PlanReversalResponse, error)
+	// Replaces a read-only topic with an empty one, which a mirror fills with the records that both
+	// clusters share. The mirror then deletes the replaced topic with its uncopied records, so save
+	// those first. An interrupted call can be repeated.
+	ReplaceTopic(context.Context, *ReplaceTopicRequest) (*ReplaceTopicResponse, error)
 	// Returns whether a topic is read-only, and which mirror writes it.
 	GetTopicReadOnly(context.Context, *GetTopicReadOnlyRequest) (*GetTopicReadOnlyResponse, error)
 	// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
@@ -252,6 +290,12 @@ func (UnimplementedMirrorServiceServer) PromoteMirror(context.Context, *PromoteM
 }
 func (UnimplementedMirrorServiceServer) DeleteMirror(context.Context, *DeleteMirrorRequest) (*DeleteMirrorResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteMirror not implemented")
+}
+func (UnimplementedMirrorServiceServer) PlanReversal(context.Context, *PlanReversalRequest) (*PlanReversalResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PlanReversal not implemented")
+}
+func (UnimplementedMirrorServiceServer) ReplaceTopic(context.Context, *ReplaceTopicRequest) (*ReplaceTopicResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReplaceTopic not implemented")
 }
 func (UnimplementedMirrorServiceServer) GetTopicReadOnly(context.Context, *GetTopicReadOnlyRequest) (*GetTopicReadOnlyResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetTopicReadOnly not implemented")
@@ -442,6 +486,42 @@ func _MirrorService_DeleteMirror_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MirrorService_PlanReversal_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PlanReversalRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MirrorServiceServer).PlanReversal(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MirrorService_PlanReversal_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MirrorServiceServer).PlanReversal(ctx, req.(*PlanReversalRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _MirrorService_ReplaceTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReplaceTopicRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MirrorServiceServer).ReplaceTopic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MirrorService_ReplaceTopic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MirrorServiceServer).ReplaceTopic(ctx, req.(*ReplaceTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _MirrorService_GetTopicReadOnly_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(GetTopicReadOnlyRequest)
 	if err := dec(in); err != nil {
@@ -520,6 +600,14 @@ var MirrorService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteMirror",
 			Handler:    _MirrorService_DeleteMirror_Handler,
+		},
+		{
+			MethodName: "PlanReversal",
+			Handler:    _MirrorService_PlanReversal_Handler,
+		},
+		{
+			MethodName: "ReplaceTopic",
+			Handler:    _MirrorService_ReplaceTopic_Handler,
 		},
 		{
 			MethodName: "GetTopicReadOnly",
