@@ -32,7 +32,7 @@ async fn records_and_offsets_follow_the_source_across_a_restart() {
     }
     copy.await_offset("follows", 4).await;
     copy.await_mirror("the group is reported", |it| {
-        it.ignored.iter().any(|it| it.contains("moved/early"))
+        it.problems.iter().any(|it| it.contains("moved/early"))
     })
     .await;
     copy.await_offset("moved/early", 2).await;
