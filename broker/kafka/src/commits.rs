@@ -31,6 +31,7 @@ use headwater_record::Offset;
 use super::error::{code, coordinator_code};
 use super::fetch::parse_epoch;
 use super::group_ids::member;
+use super::software::Software;
 use super::topic_ref::TopicRef;
 use super::{Caller, distinct, names};
 
@@ -383,9 +384,17 @@ async fn fetch_group(
         let group = caller.group_to_read(&group_id)?;
         caller.check_not_queue(Action::Describe, &group).await?;
         let (broker, principal) = (&caller.broker, &caller.principal);
-        broker
-            .group_offsets(principal, &group, requested, requires_stable)
-            .await
+        let fetch = |keys| broker.group_offsets(principal, &group, keys, requires_stable);
+        let mut offsets = fetch(requested).await?;
+        // A mirror's copy of the group cannot tell which partitions were added later, so it needs
+        // their positions too.
+        if topics.is_none() && caller.software == Software::Mirror {
+            let others = other_partitions(&image, &offsets);
+            if !others.is_empty() {
+                offsets.extend(fetch(Some(others)).await?);
+            }
+        }
+        Ok::<_, BrokerError>(offsets)
     };
     let (offsets, error_code) = match committed_offsets.await {
         Ok(offsets) => (offsets, 0),
@@ -470,6 +479,15 @@ async fn fetch_group(
         topics,
         ..Default::default()
     }
+}
+
+/// Returns the partitions that `offsets` lacks in its topics.
+fn other_partitions(image: &Image, offsets: &[(PartitionKey, Progress)]) -> Vec<PartitionKey> {
+    let known: BTreeSet<_> = offsets.iter().map(|(key, _)| *key).collect();
+    let ids: BTreeSet<_> = known.iter().map(|key| TopicId(key.topic)).collect();
+    let topics = ids.into_iter().filter_map(|id| image.topic_by_id(id));
+    let keys = topics.flat_map(|it| it.keyed_partitions().map(|(key, _)| key));
+    keys.filter(|key| !known.contains(key)).collect()
 }
 
 /// Returns a partition's log start offset from its local or remote leader. Falls back to 0, where a

@@ -9,10 +9,11 @@ mod settings;
 
 use std::collections::BTreeMap;
 
+use headwater_core::group::queue::REDRIVE_SUFFIX;
 use headwater_core::metadata::Topic;
 use headwater_core::names::GroupKey;
 
-pub(crate) use self::carry::carry;
+pub(crate) use self::carry::{carry, lower_to_ends};
 pub(crate) use self::copy::Scope;
 pub(crate) use self::local::LocalQueue;
 pub(crate) use self::settings::{changed_settings, dead_letter_topic};
@@ -139,4 +140,9 @@ pub(crate) fn local_key(host: &dyn Host, id: &str) -> Result<GroupKey, MirrorErr
     GroupKey::new(namespace, name).map_err(|error| {
         MirrorError::Mismatch(format!("{error}; exclude it with --exclude-groups"))
     })
+}
+
+/// Returns the key of the local queue that stores the progress of this queue's redrives.
+pub(crate) fn redrive_key(host: &dyn Host, id: &str) -> Option<GroupKey> {
+    local_key(host, &format!("{id}{REDRIVE_SUFFIX}")).ok()
 }

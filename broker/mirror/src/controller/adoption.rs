@@ -43,10 +43,12 @@ impl Adoptions {
         let image = host.image();
         let metadata = context.source.metadata().await?;
         let candidates = unlinked(context, &image, &metadata);
-        let candidates: Vec<_> = candidates
+        let mut candidates: Vec<_> = candidates
             .iter()
             .filter_map(|it| Some((it, it.local?)))
             .collect();
+        // A successor is empty until it is linked, so it must not wait for a long comparison.
+        candidates.sort_by_key(|(_, topic)| image.predecessor(topic).is_none());
         state
             .lock()
             .set_ignored(Duty::Adoption, self.pending(&candidates));
@@ -165,6 +167,10 @@ async fn link(
         .pop();
     let config = copied_config(&topic.config, settings.unwrap_or(Ok(Vec::new())))?;
     let mut link = candidate.link(context);
+    // Groups may have committed in a former primary's topic even if it is empty.
+    if candidate.local.is_some_and(|it| it.is_read_only) {
+        link.phase = CopyPhase::Adopted;
+    }
     for (key, report) in &reports {
         let start = report.leader.log_start;
         let end = report.leader.log_end;

@@ -8,6 +8,7 @@ use headwater_core::health::FindingReason;
 use headwater_core::metadata::Mirror;
 
 use self::comparison::{Comparison, is_from_source};
+pub(super) use self::comparison::{exclusion, shell_word};
 use super::{Item, Subject};
 use crate::controller::Context;
 use crate::error::MirrorError;
@@ -51,10 +52,7 @@ pub(crate) async fn take(context: Context<'_>, topics: &[Linked<'_>], lag: Lag) 
             return without_source(host, &comparison, &local, &detail);
         }
     };
-    let mut items = vec![match &source.doubt {
-        Some(doubt) => Item::unknown(Subject::AllGroups, doubt),
-        None => Item::copied(Subject::AllGroups),
-    }];
+    let mut items = Vec::new();
     let mut remove = |id: &str| {
         let group = local::key_of(host, id).and_then(|key| local.remove(&key));
         group.unwrap_or_default()
@@ -66,15 +64,36 @@ pub(crate) async fn take(context: Context<'_>, topics: &[Linked<'_>], lag: Lag) 
         remove(id);
         items.push(Item::unknown(subject(id), cause));
     }
+    let mut own = Vec::new();
     for (key, group) in &local {
         let id = local::id_of(host, key);
         if source.doubt.is_some() {
             items.extend(comparison.last_known(&id, group));
         } else if group.offsets.values().any(is_from_source) {
             items.push(comparison.item(&id, group, &[]));
+        } else if !group.offsets.is_empty() {
+            own.push(id);
         }
     }
+    items.push(match &source.doubt {
+        Some(doubt) => Item::unknown(Subject::AllGroups, doubt),
+        None => complete_list(Subject::AllGroups, &own),
+    });
     items
+}
+
+/// Returns the item of a complete list. It names the groups or queues with the ids `own`, which
+/// have positions only in this cluster.
+pub(super) fn complete_list(subject: Subject, own: &[String]) -> Item {
+    let mut item = Item::copied(subject);
+    if !own.is_empty() {
+        let names = Vec::from_iter(own.iter().map(|id| group_id::display_name(id)));
+        item.detail = format!(
+            "omits those that the source lacks, which keep their positions here: {}",
+            names.join(", ")
+        );
+    }
+    item
 }
 
 /// Lists the groups with the offsets that they have here, if the source cannot be reached. `detail`

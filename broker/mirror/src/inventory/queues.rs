@@ -1,7 +1,10 @@
 //! Compares the source's queues with their copies.
 
+mod copies;
+
 use futures::{StreamExt as _, stream};
 
+use self::copies::Copies;
 use super::{Item, Subject};
 use crate::controller::Context;
 use crate::error::MirrorError;
@@ -10,6 +13,7 @@ use crate::limits::CONCURRENT_COMMITS_MAX;
 use crate::links::Linked;
 use crate::queues::{
     LocalQueue, OtherTopic, SourceQueues, Topics, changed_settings, dead_letter_topic, local_key,
+    redrive_key,
 };
 use crate::source::{SourceMetadata, SourceQueue};
 
@@ -19,9 +23,13 @@ pub(crate) async fn take(
     context: Context<'_>,
     topics: &[Linked<'_>],
 ) -> Result<Vec<Item>, MirrorError> {
+    // List this side first. A checkpoint could otherwise add a queue in between, which would seem
+    // to have been deleted at the source.
+    let copies = Copies::list(context, topics).await?;
     let queues = SourceQueues::read(context).await?;
+    let mut all = copies.missing_in(&queues).await?;
     if queues.0.is_empty() {
-        return Ok(Vec::new());
+        return Ok(all);
     }
     let metadata = &context.source.metadata().await?;
     let topics = &Topics::new(context, metadata, topics);
@@ -48,7 +56,27 @@ pub(crate) async fn take(
         });
     }
     let items = stream::iter(items).buffered(CONCURRENT_COMMITS_MAX);
-    Ok(items.collect().await)
+    all.extend(items.collect::<Vec<_>>().await);
+    Ok(all)
+}
+
+/// Lists the queues with the positions that they have here, if the source cannot be reached.
+/// `detail` describes the list.
+pub(crate) async fn last_known(
+    context: Context<'_>,
+    topics: &[Linked<'_>],
+    detail: &str,
+) -> Vec<Item> {
+    let read = async { Copies::list(context, topics).await?.last_known().await };
+    let (mut items, detail) = match read.await {
+        Ok(items) => (items, detail.to_owned()),
+        Err(error) => (
+            Vec::new(),
+            format!("cannot be read on either side: {error}"),
+        ),
+    };
+    items.push(Item::unknown(Subject::AllQueues, detail));
+    items
 }
 
 /// Returns the first difference.
@@ -64,7 +92,7 @@ async fn compare(
     let local = LocalQueue::read(host, &key).await?;
     let settings = queue.settings.as_ref().map_err(Clone::clone)?;
     let changed = changed_settings(host, &key, settings)?;
-    queue.redrive_starts.as_ref().map_err(Clone::clone)?;
+    let redriven = queue.redrive_starts.as_ref().map_err(Clone::clone)?;
     for (name, starts) in &queue.starts {
         let partitions = topics.included(name).into_iter();
         for (partition, _) in partitions.flat_map(|it| it.keyed_partitions()) {
@@ -90,6 +118,20 @@ async fn compare(
     let Some(name) = dead_letter_topic(host, queue) else {
         return Ok(None);
     };
+    if let Some((topic, key)) = topics.included(&name).zip(redrive_key(host, id)) {
+        let progress = LocalQueue::read(host, &key).await?;
+        let is_ahead = topic.keyed_partitions().any(|(partition, _)| {
+            progress.start(partition).is_some_and(|own| {
+                let source = redriven.get(&name);
+                source.is_none_or(|it| it.get(&partition.index).is_some_and(|it| *it < own))
+            })
+        });
+        if is_ahead {
+            return Ok(Some(format!(
+                "has redriven more dead letters here than at the source; {REMEDY}"
+            )));
+        }
+    }
     if topics.other(&name) == Some(OtherTopic::NotCopied) {
         return Ok(Some(format!(
             "waits for the first copy of its dead-letter topic {name}"

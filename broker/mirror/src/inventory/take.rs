@@ -16,7 +16,8 @@ use crate::links::{self, Linked};
 use crate::recorded;
 use crate::source::{SourceError, SourceMetadata};
 
-const NOT_LISTED: &str = "is missing at the source, or the mirror's login may not describe it";
+/// The start of the detail of a topic that the source does not list.
+pub const NOT_LISTED: &str = "is missing at the source, or the mirror's login may not describe it";
 
 /// The part of a mirror that an inventory covers.
 pub(crate) struct Scope<'a> {
@@ -169,10 +170,14 @@ fn unlinked(
             Some(None) => {
                 Item::unknown(subject, format!("{NOT_LISTED}; allow that, or exclude it"))
             }
-            None if seen.contains(name) => {
-                Item::different(subject, "was seen at the source, but was never copied")
-            }
-            None => Item::unknown(subject, "is selected by name, but was never copied"),
+            None if seen.contains(name) => Item::different(
+                subject,
+                "was seen at the source, but was never copied; exclude it if it is not needed",
+            ),
+            None => Item::unknown(
+                subject,
+                "is selected by name, but was never copied; exclude it if it is not needed",
+            ),
         }
     };
     names.into_iter().map(item).collect()
@@ -194,7 +199,7 @@ async fn consumers(
         let detail =
             "cannot be read without the source; the positions of the last checkpoint apply";
         let mut items = groups::last_known(context, &topics, detail).await;
-        items.push(Item::unknown(Subject::AllQueues, detail));
+        items.extend(super::queues::last_known(context, &topics, detail).await);
         return items;
     };
     topics.retain(|(_, link)| metadata.topic(&link.source_name, link.source_id).is_ok());

@@ -8,9 +8,11 @@ use headwater_core::group::queue::{self, CopyStarts};
 use headwater_core::ids::{PartitionIdx, Revision, TopicId};
 use headwater_core::metadata::Replacement;
 use headwater_core::names::GroupKey;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 use super::LocalQueue;
-use crate::ends::of_topic;
+use crate::ends::{Offsets, of_topic};
 use crate::error::MirrorError;
 use crate::host::Host;
 use crate::limits::CONCURRENT_COMMITS_MAX;
@@ -27,6 +29,28 @@ pub(crate) async fn carry(
         .buffered(CONCURRENT_COMMITS_MAX)
         .try_collect()
         .await
+}
+
+/// Lowers each carried start offset that lies beyond its partition's end.
+pub(crate) async fn lower_to_ends(host: &dyn Host, ends: &Offsets) -> Result<(), MirrorError> {
+    stream::iter(host.queue_keys().await?)
+        .map(|key| lower_queue(host, key, ends))
+        .buffered(CONCURRENT_COMMITS_MAX)
+        .try_collect()
+        .await
+}
+
+async fn lower_queue(host: &dyn Host, key: GroupKey, ends: &Offsets) -> Result<(), MirrorError> {
+    let local = LocalQueue::read(host, &key).await?;
+    let starts = local.0.iter().filter_map(|(partition, status)| {
+        let end = *ends.get(partition)?;
+        (end < status.start).then_some((*partition, end))
+    });
+    let starts: Vec<_> = starts.collect();
+    if starts.is_empty() {
+        return Ok(());
+    }
+    write(host, &key, starts).await
 }
 
 async fn carry_queue(
@@ -50,15 +74,24 @@ async fn carry_queue(
                 start.min(*shared_end),
             )
         });
-    // With the lowest serial, these offsets never replace a checkpoint's, and any checkpoint
-    // replaces them.
-    let request = queue::Request::CopyStarts(CopyStarts {
-        mirror: Revision(0),
-        serial: Revision(0),
-        starts: starts.collect(),
-    });
-    host.call_queue(&key, Request::Queue(request)).await?;
+    write(host, &key, starts.collect()).await?;
     local
         .remove_topics(host, &key, &BTreeSet::from([replaced]))
         .await
+}
+
+/// With the lowest serial, these offsets never replace a checkpoint's, and any checkpoint replaces
+/// them.
+async fn write(
+    host: &dyn Host,
+    key: &GroupKey,
+    starts: Vec<(PartitionKey, Offset)>,
+) -> Result<(), MirrorError> {
+    let request = queue::Request::CopyStarts(CopyStarts {
+        mirror: Revision(0),
+        serial: Revision(0),
+        starts,
+    });
+    host.call_queue(key, Request::Queue(request)).await?;
+    Ok(())
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, stream};
 use headwater_core::group::Request;
-use headwater_core::group::queue::{self, CopyStarts, REDRIVE_SUFFIX};
+use headwater_core::group::queue::{self, CopyStarts};
 use headwater_core::health::FindingReason;
 use headwater_core::ids::{Revision, TopicId};
 use headwater_core::metadata::Command;
@@ -12,7 +12,9 @@ use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::{LocalQueue, SourceQueues, Topics, changed_settings, dead_letter_topic, local_key};
+use super::{
+    LocalQueue, SourceQueues, Topics, changed_settings, dead_letter_topic, local_key, redrive_key,
+};
 use crate::controller::Context;
 use crate::ends::{Leaders, leaders};
 use crate::error::MirrorError;
@@ -155,7 +157,8 @@ impl Writer<'_> {
     }
 
     /// A redrive appends to the queue's topics before it stores its progress. So the progress must
-    /// wait for all of those topics.
+    /// wait for all of those topics. Progress that the source lacks is removed, because it would
+    /// skip dead letters: the source's queue was recreated, or a failover has lost the redrive.
     async fn copy_redrive_progress(
         &self,
         id: &str,
@@ -163,16 +166,21 @@ impl Writer<'_> {
     ) -> Result<(), MirrorError> {
         let host = self.context.host;
         let starts = self.starts(queue.redrive_starts.as_ref().map_err(Clone::clone)?)?;
-        if starts.is_empty()
-            || queue
-                .starts
-                .keys()
-                .any(|it| self.topics.other(it).is_some())
-        {
+        // A queue whose name is too long for the suffix cannot be redriven.
+        let key = redrive_key(host, id).filter(|_| dead_letter_topic(host, queue).is_some());
+        let Some(key) = key else {
+            return Ok(());
+        };
+        let local = LocalQueue::read(host, &key).await?;
+        let kept: BTreeSet<_> = starts.iter().map(|(it, _)| TopicId(it.topic)).collect();
+        let topics = local.0.keys().map(|it| TopicId(it.topic));
+        let removed = topics.filter(|it| self.topic_ids.contains(it) && !kept.contains(it));
+        let removed: BTreeSet<_> = removed.collect();
+        local.remove_topics(host, &key, &removed).await?;
+        let mut names = queue.starts.keys();
+        if names.any(|it| self.topics.other(it).is_some()) {
             return Ok(());
         }
-        let key = local_key(host, &format!("{id}{REDRIVE_SUFFIX}"))?;
-        let local = LocalQueue::read(host, &key).await?;
         self.write(&key, &local, starts).await
     }
 

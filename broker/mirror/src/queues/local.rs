@@ -60,6 +60,10 @@ impl LocalQueue {
         }
     }
 
+    pub(crate) fn starts(&self) -> impl Iterator<Item = (PartitionKey, Offset)> {
+        self.0.iter().map(|(partition, it)| (*partition, it.start))
+    }
+
     pub(crate) fn start(&self, partition: PartitionKey) -> Option<Offset> {
         self.0.get(&partition).map(|it| it.start)
     }

@@ -7,20 +7,23 @@
 use std::collections::BTreeSet;
 
 use headwater_core::ids::{PartitionIdx, Revision, TopicId};
-use headwater_core::metadata::{DeleteTopic, MirrorChange, Replacement};
+use headwater_core::metadata::{DeleteTopic, Image, MirrorChange, Replacement};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use crate::controller::Context;
+use crate::ends::{Leaders, Offsets};
 use crate::error::MirrorError;
 use crate::host::{Host, MirroredOffset};
+use crate::links::Linked;
 use crate::offsets::local::{self, LocalGroups};
+use crate::queues;
 use crate::state::Notes;
 
 /// Precedes every checkpoint, so the source's position replaces a carried one if it appears later.
 const CARRIED_SERIAL: Revision = Revision(0);
 
-/// A replaced topic whose successor has caught up.
+/// A replaced topic whose groups move to its successor.
 struct Retiring<'a> {
     id: TopicId,
     replacement: &'a Replacement,
@@ -38,29 +41,14 @@ struct PartitionPair {
 pub(crate) async fn run(Context { host, mirror, .. }: Context<'_>) -> Result<Notes, MirrorError> {
     let image = host.image();
     let mut notes = Notes::default();
-    let mut topics = Vec::new();
-    for (successor, link) in image.linked_topics(&mirror.name) {
-        if let Some(replaced) = image.predecessor(successor)
-            && let Some(replacement) = replaced.replacement.as_deref()
-            && successor.has_caught_up()
-        {
-            topics.push(Retiring {
-                id: replaced.id,
-                replacement,
-                source_name: &link.source_name,
-            });
-        }
-    }
-    if topics.is_empty() {
-        return Ok(notes);
-    }
-    let ids = topics
-        .iter()
-        .flat_map(|it| [it.id, it.replacement.successor]);
-    let groups = local::read(host, &BTreeSet::from_iter(ids), |_| true).await?;
+    let linked = image.linked_topics(&mirror.name);
+    let caught_up = linked.filter(|(topic, _)| topic.has_caught_up());
+    let topics = Vec::from_iter(caught_up.filter_map(|it| Retiring::of(&image, it)));
+    let groups = read_groups(host, &topics).await?;
     for topic in &topics {
         let retire = async {
-            topic.carry_groups(host, &groups).await?;
+            let errors = topic.carry_groups(host, &groups, &Leaders::new()).await;
+            errors.into_iter().next().map_or(Ok(()), Err)?;
             if image.is_cleanup_paused() {
                 return Ok(());
             }
@@ -78,19 +66,87 @@ pub(crate) async fn run(Context { host, mirror, .. }: Context<'_>) -> Result<Not
     Ok(notes)
 }
 
-impl Retiring<'_> {
-    fn partitions(&self) -> impl Iterator<Item = PartitionPair> {
-        let ends = (0..).map(PartitionIdx).zip(&self.replacement.shared_ends);
-        ends.map(|(index, end)| PartitionPair {
-            replaced: self.id.partition(index),
-            successor: self.replacement.successor.partition(index),
-            shared_end: *end,
+/// Carries the groups' positions to stopped topics that are about to be promoted, whether or not
+/// they have caught up. Returns a message for each failure.
+pub(crate) async fn carry_before_promotion(
+    host: &dyn Host,
+    image: &Image,
+    topics: &[Linked<'_>],
+    leaders: &Leaders,
+) -> Vec<String> {
+    let topics = Vec::from_iter(topics.iter().filter_map(|it| Retiring::of(image, *it)));
+    let groups = match read_groups(host, &topics).await {
+        Ok(groups) => groups,
+        Err(error) => {
+            return vec![format!(
+                "the groups' offsets from before the reversal cannot be read: {error}"
+            )];
+        }
+    };
+    let mut messages = Vec::new();
+    let pairs = topics.iter().flat_map(|it| it.partitions(leaders));
+    let ends =
+        pairs.filter_map(|it| Some((it.successor, leaders.get(&it.successor)?.leader.log_end)));
+    let ends: Offsets = ends.collect();
+    if !ends.is_empty()
+        && let Err(error) = queues::lower_to_ends(host, &ends).await
+    {
+        messages.push(format!(
+            "the queues' offsets from before the reversal cannot be lowered to the topics' ends: {error}"
+        ));
+    }
+    for topic in &topics {
+        for error in topic.carry_groups(host, &groups, leaders).await {
+            messages.push(format!("topic {}: {error}", topic.source_name));
+        }
+    }
+    messages
+}
+
+async fn read_groups(host: &dyn Host, topics: &[Retiring<'_>]) -> Result<LocalGroups, MirrorError> {
+    if topics.is_empty() {
+        return Ok(LocalGroups::new());
+    }
+    let ids = topics
+        .iter()
+        .flat_map(|it| [it.id, it.replacement.successor]);
+    local::read(host, &BTreeSet::from_iter(ids), |_| true).await
+}
+
+impl<'a> Retiring<'a> {
+    fn of(image: &'a Image, (successor, link): Linked<'a>) -> Option<Retiring<'a>> {
+        let replaced = image.predecessor(successor)?;
+        Some(Retiring {
+            id: replaced.id,
+            replacement: replaced.replacement.as_deref()?,
+            source_name: &link.source_name,
         })
     }
 
-    async fn carry_groups(&self, host: &dyn Host, groups: &LocalGroups) -> Result<(), MirrorError> {
+    /// A successor that `leaders` reports may end before the offsets that both clusters had.
+    fn partitions(&self, leaders: &Leaders) -> impl Iterator<Item = PartitionPair> {
+        let ends = (0..).map(PartitionIdx).zip(&self.replacement.shared_ends);
+        ends.map(|(index, end)| {
+            let successor = self.replacement.successor.partition(index);
+            let log_end = leaders.get(&successor).map(|it| it.leader.log_end);
+            PartitionPair {
+                replaced: self.id.partition(index),
+                successor,
+                shared_end: log_end.map_or(*end, |it| it.min(*end)),
+            }
+        })
+    }
+
+    /// Returns an error for each group that could not get its offsets.
+    async fn carry_groups(
+        &self,
+        host: &dyn Host,
+        groups: &LocalGroups,
+        leaders: &Leaders,
+    ) -> Vec<MirrorError> {
+        let mut errors = Vec::new();
         for (key, group) in groups {
-            let missing = self.partitions();
+            let missing = self.partitions(leaders);
             let missing = missing.filter(|it| !group.offsets.contains_key(&it.successor));
             let offsets = missing.filter_map(|it| {
                 Some(MirroredOffset {
@@ -105,13 +161,15 @@ impl Retiring<'_> {
                 continue;
             }
             let id = local::id_of(host, key);
-            let accepted = host.commit_offsets(&id, CARRIED_SERIAL, &offsets).await?;
-            if accepted.contains(&false) {
-                return Err(MirrorError::Local(format!(
-                    "group {key} has members here, so it cannot get its offsets from before the reversal; stop them"
-                )));
-            }
+            let cause = match host.commit_offsets(&id, CARRIED_SERIAL, &offsets).await {
+                Ok(accepted) if !accepted.contains(&false) => continue,
+                Ok(_) => "it has members here; stop them".to_owned(),
+                Err(error) => error.to_string(),
+            };
+            errors.push(MirrorError::Local(format!(
+                "group {key} cannot get its offsets from before the reversal: {cause}"
+            )));
         }
-        Ok(())
+        errors
     }
 }

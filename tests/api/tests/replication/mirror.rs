@@ -1,6 +1,7 @@
 //! Mirrors between Headwater clusters in this process.
 
 mod copying;
+mod groups;
 mod in_doubt;
 mod limits;
 mod namespaces;

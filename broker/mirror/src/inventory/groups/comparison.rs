@@ -83,7 +83,10 @@ impl<'a> Comparison<'a> {
     /// `source` is sorted by partition, and has all offsets of the group in the compared topics.
     pub(super) fn item(&self, id: &str, group: &LocalGroup, source: &[MirroredOffset]) -> Item {
         let Some(key) = local::key_of(self.host, id) else {
-            let detail = format!("has an id that is invalid here; {}", self.exclusion(id));
+            let detail = format!(
+                "has an id that is invalid here; {}",
+                exclusion(self.mirror, id)
+            );
             return Item::different(subject(id), detail);
         };
         let mut differences: BTreeMap<Cause, Vec<Difference>> = BTreeMap::new();
@@ -96,9 +99,16 @@ impl<'a> Comparison<'a> {
                 });
             }
         }
-        for (partition, local) in group.offsets.iter().filter(|(_, it)| is_from_source(it)) {
+        let source_topics = BTreeSet::from_iter(source.iter().map(|it| it.partition.topic));
+        for (partition, local) in &group.offsets {
             let position = source.binary_search_by_key(partition, |it| it.partition);
-            if position.is_err() {
+            // If the source's group reads this topic, an offset from before the mirror belongs to
+            // an earlier life of the group, and would skip records.
+            let is_outdated = self.stores_baselines
+                && local.baseline.is_none()
+                && local.offset > Offset::ZERO
+                && source_topics.contains(&partition.topic);
+            if position.is_err() && (is_from_source(local) || is_outdated) {
                 let deleted = differences.entry(Cause::Deleted).or_default();
                 deleted.push(Difference {
                     partition: *partition,
@@ -179,7 +189,7 @@ impl<'a> Comparison<'a> {
     fn explain(&self, id: &str, key: &GroupKey, cause: Cause, all: &[Difference]) -> String {
         let offsets: Vec<_> = all.iter().map(|it| self.both_offsets(it)).collect();
         let offsets = offsets.join("; ");
-        let exclusion = self.exclusion(id);
+        let exclusion = exclusion(self.mirror, id);
         let group = shell_word(key.as_str());
         match cause {
             Cause::Conflict => {
@@ -242,19 +252,19 @@ impl<'a> Comparison<'a> {
             difference.source.unwrap_or_default()
         )
     }
+}
 
-    /// The flag replaces the list of excluded groups, so the command repeats the present ones.
-    fn exclusion(&self, id: &str) -> String {
-        // The flag splits its value at commas. A wildcard matches one instead.
-        let name = group_id::display_name(id).replace(',', "*");
-        let mut excluded = self.mirror.config.groups.exclude.clone();
-        excluded.push(name);
-        format!(
-            "exclude it with `headwater mirror edit {} --exclude-groups={}`",
-            self.mirror.name,
-            shell_word(&excluded.join(","))
-        )
-    }
+/// The flag replaces the list of excluded groups, so the command repeats the present ones.
+pub(crate) fn exclusion(mirror: &Mirror, id: &str) -> String {
+    // The flag splits its value at commas. A wildcard matches one instead.
+    let name = group_id::display_name(id).replace(',', "*");
+    let mut excluded = mirror.config.groups.exclude.clone();
+    excluded.push(name);
+    format!(
+        "exclude it with `headwater mirror edit {} --exclude-groups={}`",
+        mirror.name,
+        shell_word(&excluded.join(","))
+    )
 }
 
 /// Whether the source is known to have had this offset. A reversal and a restore store offsets with
@@ -264,7 +274,7 @@ pub(super) fn is_from_source(committed: &CommittedOffset) -> bool {
 }
 
 /// Quotes text for a POSIX shell, if it needs that. The source's clients choose the groups' names.
-fn shell_word(text: &str) -> String {
+pub(crate) fn shell_word(text: &str) -> String {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || "._-/,".contains(it);
     if text.chars().all(is_plain) {
         return text.to_owned();

@@ -195,6 +195,40 @@ async fn a_queue_does_not_pass_a_dead_letter_that_is_not_copied() {
     assert_eq!(copy.queue("q").await.partitions[0].start_offset, 2);
 }
 
+/// Truncates the topic `t` at offset 2, as a reversal does.
+async fn replace_at_2(old: &Harness, topic_id: &str) {
+    old.set_read_only(true).await.unwrap();
+    let idle = message!(MirrorConfig {
+        source: NAME,
+        include_topics: ["none".to_owned()]
+    });
+    old.create_mirror(idle).await.unwrap();
+    WAIT.until("the topic is replaced", async || {
+        let request = message!(PlanReversalRequest {
+            topic_id,
+            promoted_ends: [2],
+            config: everything()
+        });
+        let plan = old
+            .mirrors()
+            .plan_reversal(request)
+            .await
+            .unwrap()
+            .into_inner();
+        let request = message!(ReplaceTopicRequest {
+            name: NAME,
+            topic_id,
+            promoted_ends: [2],
+            revision: plan.revision,
+            saved: plan.partitions
+        });
+        let replaced = old.mirrors().replace_topic(request).await;
+        replaced.map_err(|it| it.to_string())
+    })
+    .await;
+    old.delete_mirror().await;
+}
+
 #[tokio::test]
 async fn after_a_reversal_no_queue_skips_the_records_that_replace_uncopied_ones() {
     let new_sources = Sources::empty();
@@ -219,36 +253,7 @@ async fn after_a_reversal_no_queue_skips_the_records_that_replace_uncopied_ones(
     new.produce("t", 0, &["c", "d", "e"]).await;
     new.process("q", 1, Accept).await;
 
-    old.set_read_only(true).await.unwrap();
-    let idle = message!(MirrorConfig {
-        source: NAME,
-        include_topics: ["none".to_owned()]
-    });
-    old.create_mirror(idle).await.unwrap();
-    WAIT.until("the topic is replaced", async || {
-        let request = message!(PlanReversalRequest {
-            topic_id: topic_id.clone(),
-            promoted_ends: [2],
-            config: everything()
-        });
-        let plan = old
-            .mirrors()
-            .plan_reversal(request)
-            .await
-            .unwrap()
-            .into_inner();
-        let request = message!(ReplaceTopicRequest {
-            name: NAME,
-            topic_id: topic_id.clone(),
-            promoted_ends: [2],
-            revision: plan.revision,
-            saved: plan.partitions
-        });
-        let replaced = old.mirrors().replace_topic(request).await;
-        replaced.map_err(|it| it.to_string())
-    })
-    .await;
-    old.delete_mirror().await;
+    replace_at_2(&old, &topic_id).await;
     let config = v1::MirrorConfig {
         include_topics: vec!["t".to_owned()],
         ..everything()
@@ -261,4 +266,76 @@ async fn after_a_reversal_no_queue_skips_the_records_that_replace_uncopied_ones(
         delivered_values(&old.pull("q", 4).await),
         ["b", "c", "d", "e"]
     );
+}
+
+#[tokio::test]
+async fn a_failover_before_a_reversals_first_checkpoint_keeps_the_positions() {
+    let (mut new, sources) = start_source(&[]).await;
+    new.create("t", 1).await;
+    let mut old = Harness::start_with(&[sources.setting()]).await;
+    let topic_id = old.create("t", 1).await.topic_id;
+    old.declare_q().await;
+    old.produce("t", 0, &["a", "b", "lost"]).await;
+    old.process("q", 3, Accept).await;
+    old.commit_at("g", "t", 3).await;
+    // The successor of a compacted topic starts empty, so it ends below the shared end.
+    let config = message!(TopicConfig {
+        cleanup_policy: v1::CleanupPolicy::Compact as i32
+    });
+    let topic = message!(Topic { name: "t", config });
+    let paths = vec!["config.cleanup_policy".to_owned()];
+    let update_mask = prost_types::FieldMask { paths };
+    let request = message!(UpdateTopicRequest { topic, update_mask });
+    old.topics.update_topic(request).await.unwrap();
+    replace_at_2(&old, &topic_id).await;
+    // An open transaction keeps the first copy from ending.
+    let mut till = Till::start(&new, "till").await;
+    till.send(0, "open").await.unwrap();
+    old.create_mirror(everything()).await.unwrap();
+    old.await_mirror("the copy waits for the transaction", |it| {
+        it.topics.iter().any(|it| it.lag == Some(1))
+    })
+    .await;
+    assert_eq!(old.promote(true).await.blockers, [""; 0]);
+
+    let mut writer = Till::start(&old, "writer").await;
+    writer.write("next", COMMIT).await;
+    let request = message!(FetchOffsetsRequest { group: "g" });
+    let mut groups = GroupServiceClient::new(old.channel.clone());
+    let offsets = groups.fetch_offsets(request).await.unwrap().into_inner();
+    let offset = offsets.offsets.iter().find(|it| it.topic == "default/t");
+    assert_eq!(offset.map(|it| it.offset), Some(0));
+    assert_eq!(delivered_values(&old.pull("q", 1).await), ["next"]);
+}
+
+async fn delete_q(harness: &Harness) {
+    let request = message!(DeleteQueueRequest { queue: "q" });
+    harness.queues().delete_queue(request).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_deleted_queue_blocks_and_a_recreated_one_redrives_from_the_first_dead_letter() {
+    let (source, sources) = start_with_queue().await;
+    source.process("q", 1, Reject).await;
+    await_start(&source, "", "q", 3).await;
+    assert_eq!(redrive(&source).await, 1);
+    let copy = start_copy(&sources, &[]).await;
+    await_start(&copy, "", "q", 3).await;
+
+    delete_q(&source).await;
+    let blockers = copy.promote(false).await.blockers.concat();
+    assert!(blockers.contains("queue q was deleted"), "{blockers}");
+    source.declare_q().await;
+    await_promotion(&copy).await;
+    assert_eq!(redrive(&copy).await, 1);
+}
+
+#[tokio::test]
+async fn a_failover_names_each_queue_with_its_position() {
+    let (source, sources) = start_with_queue().await;
+    let copy = start_copy(&sources, &[]).await;
+    await_start(&copy, "", "q", 2).await;
+    drop(source);
+    let warnings = copy.promote(true).await.warnings.concat();
+    assert!(warnings.contains("resumes t/0 at 2"), "{warnings}");
 }
