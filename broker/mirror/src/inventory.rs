@@ -9,7 +9,8 @@ mod take;
 
 use std::fmt;
 
-pub(crate) use self::partitions::describe_difference;
+pub(crate) use self::partitions::{describe_difference, describe_missing};
+pub use self::take::NOT_LISTED;
 pub(crate) use self::take::{Scope, take};
 use crate::ends::Offsets;
 

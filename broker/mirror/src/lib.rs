@@ -36,6 +36,7 @@ pub use error::MirrorError;
 pub use host::{Host, LocalRead, MirroredOffset};
 pub use links::set_paused;
 pub use mirrors::{MirrorMetrics, Mirrors};
+pub use offsets::{Selection as GroupSelection, select_groups};
 pub use promote::{PromoteRequest, Promotion, promote};
 pub use report::{BrokerReport, LeaderState, PartitionReport, Progress};
 pub use selection::selects_topic;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
 use headwater_core::ids::{PartitionIdx, Revision};
-use headwater_core::metadata::Mirror;
+use headwater_core::metadata::{Mirror, NameFilter};
 
 use crate::error::MirrorError;
 use crate::group_id;
@@ -124,17 +124,26 @@ impl GroupOffsets {
 
 /// The source's groups that a mirror selects.
 #[derive(Default)]
-pub(crate) struct Selection {
-    pub(crate) ids: Vec<String>,
+pub struct Selection {
+    pub ids: Vec<String>,
     /// Set if the source may have more such groups. It holds the cause and the remedies.
-    pub(crate) doubt: Option<String>,
+    pub doubt: Option<String>,
 }
 
 pub(crate) async fn selected_groups(
     source: &dyn Source,
     mirror: &Mirror,
 ) -> Result<Selection, MirrorError> {
-    let filter = &mirror.config.groups;
+    let naming = format!("headwater mirror edit {} --groups A,B", mirror.name);
+    Ok(select_groups(source, &mirror.config.groups, &naming).await?)
+}
+
+/// Returns the groups that `filter` selects. `naming` is the command that names each group instead.
+pub async fn select_groups(
+    source: &dyn Source,
+    filter: &NameFilter,
+    naming: &str,
+) -> Result<Selection, SourceError> {
     if filter.include.is_empty() {
         return Ok(Selection::default());
     }
@@ -142,7 +151,7 @@ pub(crate) async fn selected_groups(
     ids.retain(|id| filter.matches(group_id::display_name(id)));
     let cause = match source.check_group_visibility().await {
         Ok(()) => return Ok(Selection { ids, doubt: None }),
-        Err(error @ SourceError::Unavailable(_)) => return Err(error.into()),
+        Err(error @ SourceError::Unavailable(_)) => return Err(error),
         Err(error) => error,
     };
     // A request for a named group fails if the login may not see it, so a selection without
@@ -155,10 +164,9 @@ pub(crate) async fn selected_groups(
         .cloned()
         .partition(|it| !it.contains(['*', '/']));
     ids.extend(named);
-    let name = &mirror.name;
     let doubt = (!open.is_empty()).then(|| {
         format!(
-            "may be incomplete: {cause}. Or name each group with `headwater mirror edit {name} --groups A,B`, or copy none with `--groups=`"
+            "may be incomplete: {cause}. Or name each group with `{naming}`, or copy none with `--groups=`"
         )
     });
     Ok(Selection { ids, doubt })

@@ -23,6 +23,7 @@ use crate::limits::{POLL_INTERVAL_MS, STOP_WAIT_MS_MAX};
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
 use crate::queues::SourceQueues;
+use crate::reverse::{self, retirement};
 use crate::source::SourceError;
 use crate::status::{TopicStatus, describe};
 
@@ -85,6 +86,10 @@ pub async fn promote(
     }
     if request.accepts_loss {
         promotion.warn_of_uncopied();
+        let unfinished = reverse::promotion::warnings(context, &image, &request.topics);
+        promotion.warnings.extend(unfinished);
+    } else if topics.is_empty() && promotion.blockers.is_empty() {
+        promotion.block_on_unlinked(&host.image(), name);
     }
     promotion.warn_of_missed(&image, name);
     let mut status = describe(host, name).await?;
@@ -125,6 +130,8 @@ impl Promotion {
             self.warn_of_loss(topics, host.now().wall_ms);
             let denied = rules::denied_writes(image, &mirror.name, topics);
             self.warnings.extend(denied);
+            let unfilled = reverse::promotion::blockers(host, image, topics).await;
+            self.blockers.extend(unfilled);
         } else {
             self.prepare(context, topics, request).await?;
         }
@@ -199,6 +206,10 @@ impl Promotion {
         checks.blockers.extend(denied);
         checks.check_all_linked(&request.topics);
         checks.check_ends(Some(&earlier), &leaders);
+        // A real promotion finds these blockers when it copies the settings for the last time.
+        if request.validate_only {
+            checks.check_settings().await?;
+        }
         let queues = SourceQueues::read(context).await?;
         let queue_checks = queues.check(context, topics, Some(&earlier_queues)).await?;
         checks.blockers.extend(queue_checks.blockers);
@@ -232,8 +243,17 @@ impl Promotion {
         let Context { host, mirror, .. } = context;
         let running = leaders(host.reports(&mirror.name, ids).await);
         links::set_state(host, mirror, ids, LinkState::Paused).await?;
-        let (image, mut leaders) = wait_until_stopped(host, mirror, ids).await?;
-        make_writable(context, &unpromoted(&image, ids), &leaders).await?;
+        let stopped = wait_until_stopped(host, mirror, ids).await;
+        let (image, mut leaders) = stopped.map_err(|error| match error {
+            MirrorError::Local(cause) => MirrorError::Local(format!(
+                "{cause}. No topic was promoted; to promote the others now, name them with --topics"
+            )),
+            error => error,
+        })?;
+        let topics = unpromoted(&image, ids);
+        let failures = retirement::carry_before_promotion(host, &image, &topics, &leaders).await;
+        self.warnings.extend(failures);
+        make_writable(context, &topics, &leaders).await?;
         // The pause has reset each partition's progress, which tells whether its copy was sound.
         for (key, report) in &mut leaders {
             if let Some(running) = running.get(key) {
@@ -267,6 +287,10 @@ impl Promotion {
         }
         let denied = rules::denied_writes(&host.image(), &mirror.name, &topics);
         self.blockers.extend(denied);
+        if self.blockers.is_empty() {
+            self.blockers =
+                retirement::carry_before_promotion(host, &image, &topics, &leaders).await;
+        }
         if !self.blockers.is_empty() {
             return Ok(());
         }

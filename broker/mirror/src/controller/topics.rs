@@ -238,7 +238,7 @@ pub(crate) async fn copy_settings(
     Ok(notes)
 }
 
-pub(super) fn copied_config(
+pub(crate) fn copied_config(
     config: &TopicConfig,
     settings: Result<Vec<SourceSetting>, SourceError>,
 ) -> Result<TopicConfig, MirrorError> {

@@ -110,7 +110,8 @@ impl Comparison<'_> {
             return self.promoted(subject, key, end);
         }
         if index as usize >= topic.partitions.len() {
-            return Item::different(subject, "exists only at the source; wait for its copy");
+            let is_paused = links::is_paused(self.context.mirror, link);
+            return Item::different(subject, describe_missing(is_paused));
         }
         let Some(report) = self.scope.leaders.get(&key) else {
             return Item::unknown(subject, "has no leader in this cluster; wait for one");
@@ -181,6 +182,15 @@ impl Comparison<'_> {
         } else {
             Some("is not being copied yet; wait for it".to_owned())
         }
+    }
+}
+
+/// Describes a partition that was added at the source. A paused topic gets no new partitions.
+pub(crate) fn describe_missing(is_paused: bool) -> &'static str {
+    if is_paused {
+        "exists only at the source; resume its topic"
+    } else {
+        "exists only at the source; wait for its copy"
     }
 }
 

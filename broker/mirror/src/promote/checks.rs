@@ -7,7 +7,7 @@ use headwater_record::Offset;
 use crate::controller::{Context, topics};
 use crate::ends::{Leaders, Offsets, of_topic, source_offsets};
 use crate::error::MirrorError;
-use crate::inventory::describe_difference;
+use crate::inventory::{describe_difference, describe_missing};
 use crate::limits::NAMES_PER_REQUEST_MAX;
 use crate::links::{self, Linked};
 use crate::offsets::{GroupOffsets, selected_groups};
@@ -74,6 +74,8 @@ impl<'a> Checks<'a> {
     /// not completely copied. The message names the topic's first such partition.
     pub(super) fn check_ends(&mut self, earlier: Option<&Checks<'_>>, leaders: &Leaders) {
         for (topic, link) in self.topics {
+            // In the last check, the promotion itself has paused the topic.
+            let is_paused = earlier.is_some() && links::is_paused(self.context.mirror, link);
             let blocker = of_topic(&self.ends, topic.id).find_map(|(key, end)| {
                 let stable = self.last_stable_offsets.get(key);
                 let problem = match leaders.get(key) {
@@ -87,11 +89,11 @@ impl<'a> Checks<'a> {
                     _ if stable != Some(end) => {
                         "has an open transaction at the source; wait for its end".to_owned()
                     }
+                    None if key.index as usize >= topic.partitions.len() => {
+                        describe_missing(is_paused).to_owned()
+                    }
                     None => "has no leader in this cluster; wait for one".to_owned(),
                     Some(report) if report.leader.last_stable_offset != *end => {
-                        // In the last check, the promotion itself has paused the topic.
-                        let is_paused =
-                            earlier.is_some() && links::is_paused(self.context.mirror, link);
                         describe_difference(report, *end, *end, is_paused)
                     }
                     Some(_) => return None,
@@ -103,6 +105,21 @@ impl<'a> Checks<'a> {
             });
             self.blockers.extend(blocker);
         }
+    }
+
+    /// Adds a blocker for each topic whose settings could not be copied. Changes nothing.
+    pub(super) async fn check_settings(&mut self) -> Result<(), MirrorError> {
+        for topics in self.topics.chunks(NAMES_PER_REQUEST_MAX) {
+            let names = Vec::from_iter(topics.iter().map(|(_, link)| link.source_name.clone()));
+            let results = self.context.source.topic_settings(&names).await?;
+            for ((topic, link), settings) in topics.iter().zip(results) {
+                if let Err(error) = topics::copied_config(&topic.config, settings) {
+                    let name = &link.source_name;
+                    self.blockers.push(format!("topic {name}: {error}"));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Adds a blocker for each group that still has members at the source. They could commit again,

@@ -77,6 +77,18 @@ impl Promotion {
             .await
     }
 
+    /// Adds a blocker for each selected topic without a copy. A promotion that finds all copies
+    /// promoted has run no checks, but must not report such a topic as moved.
+    pub(super) fn block_on_unlinked(&mut self, image: &Image, mirror: &str) {
+        let linked = image.linked_topics(mirror);
+        let linked = BTreeSet::from_iter(linked.map(|(_, link)| &link.source_name));
+        for item in &self.inventory.items {
+            if matches!(&item.subject, Subject::Topic { name } if !linked.contains(name)) {
+                self.blockers.push(item.to_string());
+            }
+        }
+    }
+
     /// Repeats the possible loss as warnings, for callers that do not read the inventory. Each topic
     /// stands for its partitions.
     pub(super) fn warn_of_uncopied(&mut self) {

@@ -1,11 +1,12 @@
 //! Waits until a mirror has reached its source, or has caught up with it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use headwater_client::{
     Admin, Error, Mirror, MirrorCoverage, MirrorItem, MirrorState, MirrorSubject, MirroredTopic,
 };
+use headwater_mirror::inventory::NOT_LISTED;
 use tokio::time::sleep;
 
 use super::views::{count_or_unknown, shortened, total_lag};
@@ -116,14 +117,25 @@ fn count_caught_up(mirror: &Mirror, previous: &[MirroredTopic]) -> usize {
         .count()
 }
 
-/// Whether every selected topic has a copy that has caught up.
+/// Whether every selected topic and partition has a copy that has caught up.
 fn is_complete(mirror: &Mirror, previous: &[MirroredTopic]) -> bool {
-    let linked = BTreeSet::from_iter(mirror.topics.iter().map(|it| &it.source_topic));
+    let linked = BTreeMap::from_iter(mirror.topics.iter().map(|it| (&it.source_topic, it)));
     let mut items = mirror.inventory.iter().flat_map(|it| &it.items);
     !mirror.topics.is_empty()
         && count_caught_up(mirror, previous) == mirror.topics.len()
         && adoptions(mirror).next().is_none()
-        && items.all(|it| it.subject != MirrorSubject::Topic || linked.contains(&it.name))
+        && !items.any(|it| lacks_copy(it, linked.get(&it.name).copied()))
+}
+
+/// Whether the item is a topic or a partition that the mirror has yet to create. `topic` is the
+/// mirrored topic with the item's name.
+fn lacks_copy(item: &MirrorItem, topic: Option<&MirroredTopic>) -> bool {
+    match (item.partition, topic) {
+        (Some(index), Some(topic)) => {
+            topic.state != MirrorState::Promoted && index as usize >= topic.partitions.len()
+        }
+        (_, topic) => item.subject == MirrorSubject::Topic && topic.is_none(),
+    }
 }
 
 /// Describes the items that waiting will not copy: topics with an error, and everything that the
@@ -145,7 +157,14 @@ fn obstacles(mirror: &Mirror) -> Vec<String> {
     let describe = |item: &MirrorItem| {
         let if_unknown = (item.coverage == MirrorCoverage::Unknown).then(|| item.to_string());
         match (item.subject, linked.get(&item.name)) {
+            (MirrorSubject::Partition, topic) if lacks_copy(item, topic.copied()) => {
+                let problem = problems.get(item.name.as_str())?;
+                Some(format!("{item} ({problem})"))
+            }
             (MirrorSubject::Partition, _) => None,
+            (MirrorSubject::Topic, Some(topic)) if topic.state == MirrorState::Promoted => None,
+            // Kafka still serves fetches of a topic that it hides, so the copy may have no error.
+            (MirrorSubject::Topic, Some(_)) if item.detail.starts_with(NOT_LISTED) => if_unknown,
             (MirrorSubject::Topic, Some(topic)) => {
                 let error = topic.error.as_ref().filter(|_| topic.lag.is_none())?;
                 Some(format!("{item} ({error})"))
@@ -249,6 +268,11 @@ fn report(mirror: &Mirror, ready: usize) -> Vec<String> {
     };
     let problems = mirror.problems.iter().map(|it| format!("problem: {it}"));
     let mut lines = shortened(&Vec::from_iter(problems));
+    // The copy's connections outlive a changed password, so only the inventory may show that.
+    let items = mirror.inventory.iter().flat_map(|it| &it.items);
+    let lists = items.filter(|it| it.subject == MirrorSubject::AllTopics);
+    let unread = lists.filter(|it| it.coverage != MirrorCoverage::Copied);
+    lines.extend(unread.map(|it| inline(&format!("problem: {it}"))));
     lines.push(inline(&progress));
     lines
 }

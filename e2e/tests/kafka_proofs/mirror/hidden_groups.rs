@@ -1,10 +1,10 @@
 //! Kafka omits the groups that a login may not see, and reports no error.
 
-use headwater_e2e::{Broker, BrokerOptions, free_port, headwater};
+use headwater_e2e::{Broker, BrokerOptions, free_port, headwater, headwater_with_home};
 use headwater_wait::observe;
 
 use super::{Sources, WAIT, start_kafka};
-use crate::job::{create_topics, kcat, lines, start_kafka_tool};
+use crate::job::{create_topics, kcat, lines, properties, start_kafka_tool};
 
 #[test]
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
@@ -33,10 +33,19 @@ fn hidden_groups_block_a_promotion_until_they_are_named_or_all_are_listed() {
     kcat(old, consume, "");
 
     let sources = Sources::new(old);
-    sources.write(&format!(
+    let login = format!(
         "bootstrap.servers={address}\nsecurity.protocol=SASL_PLAINTEXT\n\
          sasl.mechanism=PLAIN\nsasl.username=mirror\nsasl.password=secret\n"
-    ));
+    );
+    sources.write(&login);
+    let directory = tempfile::tempdir().unwrap();
+    let file = properties(directory.path(), &login);
+    let passes_check = |groups: &str| {
+        let file = file.to_str().unwrap();
+        let arguments = ["migrate", "check", "--source-config", file, groups];
+        let output = headwater_with_home(directory.path(), &arguments);
+        output.status.success()
+    };
     let new = Broker::start_with(BrokerOptions {
         settings: vec![sources.setting()],
         ..BrokerOptions::default()
@@ -57,11 +66,27 @@ fn hidden_groups_block_a_promotion_until_they_are_named_or_all_are_listed() {
     // Kafka now lists the group, but still denies its offsets.
     allow("--operation Describe --cluster");
     assert_blocked("group ledger cannot be read");
+    assert!(!passes_check("--groups=*"));
     allow("--operation Describe --group ledger");
     new.run("mirror promote old --dry-run");
+    assert!(passes_check("--groups=*"));
+
+    let deny = |action: &str, operation: &str| {
+        let rule = format!("--deny-principal User:mirror --operation {operation} --topic orders");
+        start_kafka_tool(old, &format!("AclCommand {action} {rule}")).finish();
+    };
+    deny("--add", "DescribeConfigs");
+    assert_blocked("denied DescribeConfigs");
+    deny("--remove --force", "DescribeConfigs");
+    deny("--add", "Describe");
+    let wait = ["mirror", "describe", "old", "--wait", "--timeout", "5s"];
+    assert_eq!(headwater(&new.endpoint(), &wait).status.code(), Some(1));
+    deny("--remove --force", "Describe");
 
     let revoke = "--remove --force --allow-principal User:mirror --operation Describe --cluster";
     start_kafka_tool(old, &format!("AclCommand {revoke}")).finish();
+    assert!(!passes_check("--groups=ledger,other"));
+    assert!(passes_check("--groups=ledger"));
     new.run("mirror edit old --groups ledger,other");
     assert_blocked("group other cannot be read");
     new.run("mirror edit old --groups ledger");

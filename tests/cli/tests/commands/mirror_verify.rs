@@ -74,3 +74,32 @@ fn a_source_that_is_written_and_consumed_passes() {
     assert!(report["partitions"][1]["equal_records"].as_u64() >= Some(200));
     assert_eq!(report["inventory"]["groups"]["copied"], 1);
 }
+
+#[test]
+fn the_wait_covers_a_partition_that_was_just_added_at_the_source() {
+    let pair = start();
+    let sh = &pair.sh;
+    sh.out("headwater mirror pause primary --topics orders");
+    sh.out("headwater topic add-partitions orders --to 3 --yes --context primary");
+    sh.out("headwater produce orders -p 2 --file numbers --context primary");
+    let missing = "orders/2 exists only at the source; resume its topic";
+    let blocked = sh.says("headwater mirror promote primary --dry-run", 1, missing);
+    assert!(!blocked.stderr.contains("no leader"), "{}", blocked.stderr);
+    sh.out("headwater mirror resume primary --topics orders");
+    sh.out("headwater mirror describe primary --wait");
+    sh.prints(&format!("{VERIFY} --topics orders"), "orders 3 200 equal");
+}
+
+#[test]
+fn a_named_topic_without_a_copy_fails_a_promotion_that_has_nothing_else_to_do() {
+    let pair = start();
+    let sh = &pair.sh;
+    sh.out("headwater mirror edit primary --topics orders,payments");
+    sh.out("headwater mirror promote primary --accept-loss --yes");
+    sh.says(
+        "headwater mirror promote primary --yes",
+        1,
+        "topic payments",
+    );
+    sh.out("headwater mirror promote primary --topics orders --yes");
+}

@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use headwater_core::limits::TOPIC_PARTITIONS_MAX;
-use headwater_core::metadata::TopicConfig;
+use headwater_core::metadata::{NameFilter, TopicConfig, matches_pattern};
 use headwater_core::names::{GroupKey, TopicName};
 use headwater_core::security::Security;
 use headwater_kafka_client::{GroupKind, Quota};
+use headwater_mirror::inventory::NOT_LISTED;
 use headwater_mirror::limits::BATCH_BYTES_MAX;
 use headwater_mirror::source::{SourceAcl, SourceSetting, SourceTopic};
-use headwater_mirror::{acls, settings};
+use headwater_mirror::{acls, selects_topic, settings};
 use headwater_record::{RecordError, source_batches};
 
 use super::findings::{Check, Findings};
@@ -30,6 +31,44 @@ fn value<'a>(settings: &'a [SourceSetting], key: &str) -> &'a str {
         .iter()
         .find(|it| it.key == key)
         .map_or("", |it| &it.value)
+}
+
+/// Reports the topics that `filter` asks for, and that a mirror would not copy. `listed` has all
+/// topics that the source shows to this login.
+pub(super) fn selection(
+    findings: &mut Findings,
+    filter: &NameFilter,
+    listed: &BTreeMap<String, SourceTopic>,
+) {
+    let mut has_selected = false;
+    for (name, topic) in listed.iter().filter(|(name, _)| filter.matches(name)) {
+        if selects_topic(filter, name, topic) {
+            has_selected = true;
+        } else if !topic.is_internal {
+            let message = "this looks like a service's own topic, which is copied only if \
+                           --topics names it";
+            findings.warn(Check::Topics, name, message);
+        } else if filter.include.contains(name) {
+            let message = "an internal topic is never copied; exclude it";
+            findings.block(Check::Topics, name, message);
+        }
+    }
+    if !has_selected {
+        let message = "no topic matches, or the login may describe none; correct --topics, or \
+                       allow the login Read on the topics";
+        findings.block(Check::Topics, "", message);
+    }
+    for pattern in &filter.include {
+        if !pattern.contains('*') {
+            if filter.matches(pattern) && !listed.contains_key(pattern) {
+                let message = format!("this topic {NOT_LISTED}; allow that, or exclude it");
+                findings.block(Check::Topics, pattern, message);
+            }
+        } else if has_selected && !listed.keys().any(|it| matches_pattern(pattern, it)) {
+            let message = "this pattern matches no topic that the login may describe";
+            findings.warn(Check::Topics, pattern, message);
+        }
+    }
 }
 
 pub(super) fn topic(findings: &mut Findings, name: &str, topic: &SourceTopic) {

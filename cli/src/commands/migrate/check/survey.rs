@@ -6,9 +6,10 @@ use std::time::Duration;
 use futures::{StreamExt as _, stream};
 use headwater_core::metadata::NameFilter;
 use headwater_kafka_client::{GroupKind, KafkaSource};
+use headwater_mirror::group_id::display_name;
 use headwater_mirror::limits::NAMES_PER_REQUEST_MAX;
-use headwater_mirror::selects_topic;
 use headwater_mirror::source::{NodeId, Source as _, SourceError, SourcePartition, SourceTopic};
+use headwater_mirror::{select_groups, selects_topic};
 
 use super::findings::{Check, Findings};
 use super::report::{Report, TopicSize};
@@ -57,15 +58,13 @@ impl Survey<'_> {
         self.report.brokers = self.source.inspect().brokers().await?;
         self.report.cluster_id = Some(metadata.cluster_id);
         let mut topics = metadata.topics;
+        rules::selection(&mut self.findings, &self.scope.topics, &topics);
         topics.retain(|name, topic| selects_topic(&self.scope.topics, name, topic));
         if topics.is_empty() {
-            use Check::{CopyTime, Records, Settings, Topics, Transactions};
-            let cause = "no topic matches, or the login may describe none";
-            self.findings.skip(
-                &[Topics, Records, Settings, Transactions, CopyTime],
-                "",
-                cause,
-            );
+            use Check::{CopyTime, Records, Settings, Transactions};
+            let checks = [Records, Settings, Transactions, CopyTime];
+            self.findings
+                .skip(&checks, "", "there is no topic to check");
         }
         self.check_partitions(&topics).await;
         self.check_settings(&Vec::from_iter(topics.into_keys()))
@@ -148,22 +147,49 @@ impl Survey<'_> {
             self.report.group_count = Some(0);
             return;
         }
-        let visibility = self.source.check_group_visibility().await;
-        if let Err(error) = &visibility {
-            let message = format!("the source may hide groups from this login: {error}");
+        let selection = match select_groups(self.source, &self.scope.groups, "--groups A,B").await {
+            Ok(selection) => selection,
+            Err(error) => return self.findings.block(Check::Groups, "", error),
+        };
+        if let Some(doubt) = &selection.doubt {
+            let message = format!("the list of groups {doubt}");
             self.findings.block(Check::Groups, "", message);
+        }
+        if let Err(error) = self.check_positions(&selection.ids).await {
+            self.findings.block(Check::Groups, "", error);
         }
         let mut groups = match self.source.inspect().groups().await {
             Ok(groups) => groups,
             Err(error) => return self.findings.block(Check::Groups, "", error),
         };
         groups.retain(|name, _| self.scope.groups.matches(name));
-        self.report.group_count = visibility.is_ok().then_some(groups.len());
+        self.report.group_count = selection.doubt.is_none().then_some(groups.len());
         for (name, kind) in &groups {
             rules::group(&mut self.findings, name, *kind);
         }
         groups.retain(|_, kind| matches!(kind, GroupKind::Consumer | GroupKind::Share));
         self.check_group_settings(&groups).await;
+    }
+
+    /// Reads what a checkpoint reads. Kafka lists a group also to a login that may not describe it.
+    async fn check_positions(&mut self, groups: &[String]) -> Result<(), SourceError> {
+        let mut errors = Vec::new();
+        for ids in groups.chunks(NAMES_PER_REQUEST_MAX) {
+            let results = self.source.group_offsets(ids, false).await?;
+            errors.extend(ids.iter().zip(results.into_iter().map(Result::err)));
+        }
+        let mut queues = self.source.queue_ids().await?;
+        queues.retain(|id| self.scope.groups.matches(display_name(id)));
+        for ids in queues.chunks(NAMES_PER_REQUEST_MAX) {
+            let results = self.source.queues(ids).await?;
+            errors.extend(ids.iter().zip(results.into_iter().map(Result::err)));
+        }
+        for (id, error) in errors {
+            if let Some(error) = error {
+                self.findings.block(Check::Groups, display_name(id), error);
+            }
+        }
+        Ok(())
     }
 
     async fn check_group_settings(&mut self, groups: &BTreeMap<String, GroupKind>) {

@@ -1,7 +1,9 @@
 //! Tests of the rules and the output. `tests/cli/migrate_check.rs` tests the whole command.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_core::metadata::NameFilter;
 use headwater_kafka_client::{GroupKind, Quota};
 use headwater_mirror::source::{SourceAcl, SourceError, SourceSetting, SourceTopic};
 
@@ -200,4 +202,32 @@ fn the_resource_parses_and_has_no_password() {
     assert_eq!(spec.source.sasl.unwrap().username, "a\"\n\u{85} #b");
     assert_eq!(spec.source.tls.unwrap().ca_secret.unwrap(), "kafka-ca");
     assert_eq!(spec.topics.unwrap().exclude, ["no"]);
+}
+
+#[test]
+fn a_topic_that_is_asked_for_and_would_not_be_copied_is_reported() {
+    let names = ["orders", "__debezium-heartbeat.shop", "__consumer_offsets"];
+    let listed = BTreeMap::from(names.map(|name| {
+        let topic = SourceTopic {
+            id: None,
+            is_internal: name == "__consumer_offsets",
+            leaders: Vec::new(),
+        };
+        (name.to_owned(), topic)
+    }));
+    for (patterns, expected) in [
+        ("orders,excluded", &[][..]),
+        ("orders,payments", &["BLOCKER", "payments"]),
+        ("orders,__consumer_offsets", &["BLOCKER", "__consumer"]),
+        ("pay*", &["BLOCKER"]),
+        ("orders,pay*", &["matches no topic", "pay*"]),
+        ("*", &["only if --topics names it", "__debezium"]),
+        ("*,__debezium*", &[]),
+    ] {
+        let filter = NameFilter {
+            include: patterns.split(',').map(str::to_owned).collect(),
+            exclude: vec!["excluded".to_owned()],
+        };
+        check(|it| rules::selection(it, &filter, &listed), expected);
+    }
 }
