@@ -5,6 +5,7 @@
 //! that may a mirror select the topic.
 
 pub(crate) mod prefix;
+pub(crate) mod promotion;
 pub(crate) mod retirement;
 #[cfg(test)]
 mod tests;
@@ -21,6 +22,7 @@ use crate::ends::leaders;
 use crate::error::MirrorError;
 use crate::host::Host;
 use crate::queues;
+use crate::selection::selects_name;
 
 /// The step that prepares a topic. `mirror_service.proto` describes the values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -81,7 +83,7 @@ pub async fn plan(
     if topic.replacement.is_some() {
         return Ok(finished(Step::Replaced));
     }
-    let is_selected = selection.matches(&topic.name.for_kafka(host.default_namespace()));
+    let is_selected = selects_name(selection, &topic.name.for_kafka(host.default_namespace()));
     if !is_selected || topic.unpromoted_link().is_some() {
         return Ok(finished(Step::Skip));
     }

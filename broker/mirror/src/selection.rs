@@ -12,12 +12,17 @@ const SERVICE_PREFIXES: [&str; 2] = ["__", "_redpanda."];
 /// Whether a mirror with this filter copies the topic. A service's own topic is selected only by a
 /// pattern that spells out its prefix, so `*` does not select it.
 pub fn selects_topic(filter: &NameFilter, name: &str, topic: &SourceTopic) -> bool {
+    !topic.is_internal && selects_name(filter, name)
+}
+
+/// [`selects_topic`] for a topic that is not internal.
+pub(crate) fn selects_name(filter: &NameFilter, name: &str) -> bool {
     let is_named = |prefix: &str| {
         let mut patterns = filter.include.iter();
         patterns.any(|it| it.starts_with(prefix) && matches_pattern(it, name))
     };
     let prefix = SERVICE_PREFIXES.into_iter().find(|it| name.starts_with(it));
-    !topic.is_internal && !is_replaced(name) && filter.matches(name) && prefix.is_none_or(is_named)
+    !is_replaced(name) && filter.matches(name) && prefix.is_none_or(is_named)
 }
 
 /// Whether this is the name that a reversal gives to a replaced topic. Such a topic has records that

@@ -9,7 +9,7 @@ use headwater_log::PartitionKey;
 use headwater_record::{Offset, source_batches};
 
 use crate::convert::Converted;
-use crate::ends::leaders;
+use crate::ends::{Leaders, leaders};
 use crate::error::MirrorError;
 use crate::host::{Host, blocking};
 use crate::limits::{BATCH_BYTES_MAX, POLL_INTERVAL_MS, READ_BYTES_MAX};
@@ -24,6 +24,23 @@ const READS_PER_CALL_MAX: usize = 64;
 struct Prefix {
     key: PartitionKey,
     end: Offset,
+}
+
+impl Prefix {
+    /// Returns the end of the records that `log` can still get from `replaced`, if there are any.
+    fn remaining_end(&self, log: LeaderState, replaced: LeaderState) -> Option<Offset> {
+        let end = self.end.min(replaced.last_stable_offset);
+        (log.log_end.max(replaced.log_start) < end).then_some(end)
+    }
+}
+
+/// Whether [`copy`] can still add records to the partition `key`. `leaders` has the reports of both
+/// the successor and the replaced topic.
+pub(super) fn is_pending(image: &Image, leaders: &Leaders, key: PartitionKey) -> bool {
+    let log = |key| Some(leaders.get(&key)?.leader);
+    let prefix = find(image, key);
+    let end = prefix.and_then(|it| it.remaining_end(log(key)?, log(it.key)?));
+    end.is_some()
 }
 
 /// Copies some of the replaced topic's records to the partition `key`, whose log is settled.
@@ -41,10 +58,9 @@ pub(crate) async fn copy(
     let reports = leaders(host.reports("", &[TopicId(prefix.key.topic)]).await);
     let no_leader = || MirrorError::Local("the replaced partition has no leader".to_owned());
     let replaced = reports.get(&prefix.key).ok_or_else(no_leader)?.leader;
-    let end = prefix.end.min(replaced.last_stable_offset);
-    if end <= log.log_end.max(replaced.log_start) {
+    let Some(end) = prefix.remaining_end(log, replaced) else {
         return Ok(false);
-    }
+    };
     if log.log_end < replaced.log_start {
         let fillers = Converted::gap(log.log_end..replaced.log_start);
         append(host, key, fillers, Arc::new(())).await?;

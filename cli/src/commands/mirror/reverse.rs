@@ -4,6 +4,7 @@
 //! the offsets of the promotion, is deleted last.
 
 mod clusters;
+mod plan;
 mod save;
 mod view;
 
@@ -11,16 +12,18 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use headwater_client::{Admin, Mirror, MirrorConfig, ReversalPlan, ReversalStep};
+use headwater_client::{Admin, Mirror, MirrorConfig, ReversalStep};
 
 use self::clusters::Clusters;
+use self::plan::{PlannedTopic, Plans, is_read_only, plan, plan_all};
 use self::save::Directory;
 use self::view::{ReversalView, TopicView};
-use super::{failed, get};
+use super::{failed, get, progress};
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
+use crate::terminal::inline;
 use crate::units::pluralize;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -51,41 +54,90 @@ pub(crate) struct Args {
     output: OutputArgs,
 }
 
-/// A topic of the former primary that the old mirror has selected.
-struct PlannedTopic {
-    name: String,
-    plan: ReversalPlan,
-}
-
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let clusters = Clusters::connect(session, &args.from).await?;
+    let admin = &clusters.old_admin;
     let Some(old_mirror) = clusters.find_old_mirror(&args.name).await? else {
-        let view = ReversalView::new(Vec::new(), save::list(&args.save)?);
+        check_is_reversed(&args, admin, session).await?;
+        let view = ReversalView::of_earlier_runs(save::list(&args.save)?);
         print(args.output.output, &view)?;
         let note = format!("mirror {} copies {} already", args.name, args.from);
         session.ui.note(note);
         view.explain(&args, session);
         return Ok(());
     };
-    let topics = plan_all(&clusters.old_admin, &old_mirror, session).await?;
+    let Plans { topics, unselected } = plan_all(admin, &old_mirror, session).await?;
     if args.confirm.dry_run {
-        let topics = topics.iter().map(|it| TopicView::new(it, None));
-        let view = ReversalView::new(topics.collect(), Vec::new());
+        let topics = topics
+            .iter()
+            .map(|it| TopicView::new(it, &old_mirror, None));
+        let view = ReversalView::new(topics.collect(), unselected);
         print(args.output.output, &view)?;
-        view.warn_of_kept_topics(&args, session);
+        view.warn(&args, session);
         session.ui.note("nothing was changed");
         return Ok(());
     }
     let prompt = prompt(&args, &old_mirror, &topics);
     session.ui.confirm(&prompt, args.confirm.yes)?;
-    let topics = reverse(&args, &clusters, &old_mirror.name, session).await?;
-    let view = ReversalView::new(topics, save::list(&args.save)?);
+    let view = reverse(&args, &clusters, &old_mirror.name, session).await?;
     print(args.output.output, &view)?;
     session.ui.note(session.with_connection_flags(&format!(
         "mirror {0} created; `headwater mirror describe {0} --wait` follows the copy",
         args.name
     )));
     view.explain(&args, session);
+    wait_until_linked(admin, &args.name, &old_mirror, session).await
+}
+
+/// A mirror that was created by hand looks like the result of this command, but it has left the
+/// topics writable.
+async fn check_is_reversed(args: &Args, admin: &Admin, session: &Session) -> Outcome {
+    let mirror = get(admin, &args.name).await?;
+    let mut writable = Vec::new();
+    for topic in plan_all(admin, &mirror, session).await?.topics {
+        if !is_read_only(admin, &topic.name).await? {
+            writable.push(topic.name);
+        }
+    }
+    if writable.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::new("cannot reverse the mirror")
+        .why(format!(
+            "{} has no promoted mirror of this cluster, and these topics are neither mirrored nor saved: {}",
+            args.from,
+            writable.join(", ")
+        ))
+        .fix(format!(
+            "export each in full before you delete it, or exclude it from mirror {}",
+            args.name
+        )))
+}
+
+/// Once the mirror has linked a topic, it fills it and can promote it without the new primary.
+/// Comparing a large topic takes long, so this waits only up to the request timeout.
+async fn wait_until_linked(
+    admin: &Admin,
+    name: &str,
+    old_mirror: &Mirror,
+    session: &Session,
+) -> Outcome {
+    let unlinked = |mirror: &Mirror| {
+        let linked = BTreeSet::from_iter(mirror.topics.iter().map(|it| &it.source_topic));
+        let names = old_mirror.topics.iter().map(|it| it.source_topic.clone());
+        Vec::from_iter(names.filter(|it| !linked.contains(it)))
+    };
+    let is_linked = |mirror: &Mirror| unlinked(mirror).is_empty();
+    let mirror = progress::wait_for(admin, name, session.timeout, is_linked).await?;
+    for problem in &mirror.problems {
+        session.ui.warn(inline(problem));
+    }
+    if !is_linked(&mirror) {
+        session.ui.warn(format!(
+            "mirror {name} has not taken over {} yet, so it cannot promote them",
+            unlinked(&mirror).join(", ")
+        ));
+    }
     Ok(())
 }
 
@@ -94,7 +146,7 @@ async fn reverse(
     clusters: &Clusters,
     old_name: &str,
     session: &Session,
-) -> Outcome<Vec<TopicView>> {
+) -> Outcome<ReversalView> {
     let Clusters {
         old_admin,
         new_admin,
@@ -107,7 +159,12 @@ async fn reverse(
     let paused = new_admin.pause_mirror(old_name, &[]).await;
     paused.map_err(failed("pause", old_name))?;
     let old_mirror = get(new_admin, old_name).await?;
-    let mut topics = plan_all(old_admin, &old_mirror, session).await?;
+    // Until the pause, it may have found more topics on the former primary.
+    clusters.check_all_promoted(&old_mirror)?;
+    let Plans {
+        mut topics,
+        unselected,
+    } = plan_all(old_admin, &old_mirror, session).await?;
     for PlannedTopic { name, plan } in &topics {
         if plan.step != ReversalStep::Replaced {
             let stopped = old_admin.set_topic_read_only(name, true).await;
@@ -119,7 +176,7 @@ async fn reverse(
     for topic in &mut topics {
         wait_until_stopped(old_admin, &old_mirror, topic, session).await?;
         let saved = directory.save(&clusters.old_client, topic).await?;
-        views.push(TopicView::new(topic, saved));
+        views.push(TopicView::new(topic, &old_mirror, saved));
     }
     for topic in &topics {
         // An interrupted call may have replaced a topic without moving its queues.
@@ -132,9 +189,11 @@ async fn reverse(
     let config = with_selection(get(old_admin, name).await?.config, &old_mirror.config);
     let started = old_admin.update_mirror(name, config).await;
     started.map_err(failed("start", name))?;
+    let mut view = ReversalView::new(views, unselected);
+    view.add_files(save::list(&args.save)?, &old_mirror);
     let deleted = new_admin.delete_mirror(old_name).await;
     deleted.map_err(failed("delete", old_name))?;
-    Ok(views)
+    Ok(view)
 }
 
 fn with_selection(mut config: MirrorConfig, old: &MirrorConfig) -> MirrorConfig {
@@ -143,57 +202,6 @@ fn with_selection(mut config: MirrorConfig, old: &MirrorConfig) -> MirrorConfig 
     config.include_groups.clone_from(&old.include_groups);
     config.exclude_groups.clone_from(&old.exclude_groups);
     config
-}
-
-async fn plan_all(admin: &Admin, mirror: &Mirror, session: &Session) -> Outcome<Vec<PlannedTopic>> {
-    let listed = admin.list_topics(None).await;
-    let listed = listed.map_err(|error| Failure::from_client("list topics", &error))?;
-    // A listing omits the topics that the login may not describe. Planning finds a topic by its id.
-    let ids = BTreeSet::from_iter(listed.iter().map(|it| &it.topic_id));
-    for topic in &mirror.topics {
-        let Some(id) = topic
-            .source_topic_id
-            .as_ref()
-            .filter(|it| !ids.contains(it))
-        else {
-            continue;
-        };
-        let planned = admin.plan_reversal(id, mirror).await;
-        if !planned.is_err_and(|it| it.reason() == "TOPIC_NOT_FOUND") {
-            let summary = format!("the former primary does not list {}", topic.source_topic);
-            return Err(Failure::new(summary).fix("use a login that may describe all topics"));
-        }
-    }
-    let mut topics = Vec::new();
-    for topic in listed {
-        let plan = plan(admin, mirror, &topic.name, &topic.topic_id, session).await?;
-        if plan.step != ReversalStep::Skip {
-            let name = topic.name;
-            topics.push(PlannedTopic { name, plan });
-        }
-    }
-    Ok(topics)
-}
-
-/// Waits up to the request timeout for leaders, which a cluster that has just started may lack.
-async fn plan(
-    admin: &Admin,
-    mirror: &Mirror,
-    name: &str,
-    id: &str,
-    session: &Session,
-) -> Outcome<ReversalPlan> {
-    let started = Instant::now();
-    loop {
-        match admin.plan_reversal(id, mirror).await {
-            Err(error) if error.retriable() && started.elapsed() < session.timeout => {}
-            result => {
-                let action = format!("find the uncopied records of {name}");
-                return result.map_err(|error| Failure::from_client(&action, &error));
-            }
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
 }
 
 /// Plans the topic again until its ends are final. No reader can pass an open transaction, although

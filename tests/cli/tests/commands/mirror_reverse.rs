@@ -217,3 +217,79 @@ fn exhaustive_a_refused_or_failed_reversal_removes_nothing() {
     assert_eq!(saved_records(sh, &reverse(sh)("default/orders")).len(), 100);
     sh.says(&reversed("primary --from primary"), 1, "no promoted mirror");
 }
+
+#[test]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
+fn exhaustive_a_reversal_names_what_it_leaves_behind() {
+    let pair = Pair::start();
+    let sh = &pair.sh;
+    let command = format!("{REVERSE} --save saved --yes");
+    on_primary(sh, "headwater topic create payments");
+    on_primary(sh, "headwater topic create __own");
+    sh.out("headwater mirror create primary && headwater mirror describe primary --wait");
+    sh.out("headwater mirror promote primary --topics orders --accept-loss --yes");
+    sh.says(&command, 1, "standby has not promoted payments");
+
+    sh.out("headwater mirror edit primary --exclude-topics payments");
+    on_primary(sh, "headwater produce orders -p 1 --file numbers");
+    on_primary(
+        sh,
+        "headwater topic delete-records orders -p 1 --before 120 --yes",
+    );
+    let earlier = "saved/default.orders-00000000-0000-4000-8000-000000000001-1.ndjson";
+    let line = r#"{"topic":"default/orders","partition":0,"offset":0,"value":"old"}"#;
+    sh.out(&format!("/bin/mkdir saved; echo '{line}' > {earlier}"));
+    let run = sh
+        .says(
+            &command,
+            0,
+            "offsets 100 to 120 of default/orders/1 are lost",
+        )
+        .stderr_contains("not saved: default/__own, default/payments");
+    assert_eq!(run.stderr.matches("headwater produce").count(), 1);
+    assert!(!run.stderr.contains(earlier), "{}", run.stderr);
+    on_primary(sh, "echo writable | headwater produce __own");
+}
+
+#[test]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
+fn exhaustive_a_mirror_that_was_created_by_hand_is_no_reversal() {
+    let pair = Pair::start();
+    let sh = &pair.sh;
+    let command = format!("{REVERSE} --save saved --yes");
+    fail_over(sh);
+    on_primary(sh, "headwater topic edit orders --read-only");
+    on_primary(sh, "headwater mirror create standby");
+    on_primary(sh, "headwater mirror describe standby --wait");
+    on_primary(sh, "headwater mirror promote standby --accept-loss --yes");
+    sh.says(&command, 1, "each cluster has promoted a mirror");
+
+    sh.out("headwater mirror delete primary --yes");
+    on_primary(sh, "headwater mirror delete standby --yes");
+    on_primary(sh, "headwater mirror create standby");
+    sh.says(&command, 1, "neither mirrored nor saved: default/orders");
+}
+
+#[test]
+#[ignore = "needs half a minute for two mirrors' checkpoints"]
+fn exhaustive_a_failover_right_after_a_reversal_keeps_the_records_and_the_groups() {
+    let mut pair = Pair::start();
+    let sh = &pair.sh;
+    fail_over(sh);
+    on_primary(sh, "echo uncopied | headwater produce orders -p 1");
+    sh.out(&format!("{REVERSE} --save saved --yes"));
+    pair.standby.interrupt();
+
+    let promote = "headwater mirror promote standby --accept-loss --yes --context primary";
+    Wait::seconds(60)
+        .every_ms(200)
+        .until_blocking("the shared records are copied", || {
+            observe(sh.run(promote).stderr, |it| it.contains("1 topic promoted"))
+        });
+    let records = on_primary(sh, "headwater consume orders");
+    assert_eq!(records.lines().count(), 100);
+    assert_eq!(
+        on_primary(sh, "headwater consume orders -g billing --max 1"),
+        "40\n"
+    );
+}

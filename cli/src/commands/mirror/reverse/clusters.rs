@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use headwater_client::{Admin, Client, Mirror, MirrorConfig, MirrorState};
+use headwater_settings::shell_word;
 
 use super::super::{failed, progress};
 use crate::failure::{Failure, Outcome};
@@ -63,6 +64,15 @@ impl Clusters {
         let mut forward = mirrors_of(&self.new_admin, &self.old_id).await?;
         let refusal = |why: String| Failure::new("cannot reverse the mirror").why(why);
         if let Some(mirror) = reverse.iter().find(|it| is_promoted(it)) {
+            if let Some(other) = forward.iter().find(|it| is_promoted(it)) {
+                let why = format!(
+                    "each cluster has promoted a mirror of the other: {} here, and {} on {context}",
+                    mirror.name, other.name
+                );
+                return Err(refusal(why).fix(
+                    "delete the mirror that was promoted first, which is the one on the former primary",
+                ));
+            }
             let why = format!(
                 "this cluster has promoted its mirror {} of {context}, so it is the new primary",
                 mirror.name
@@ -80,7 +90,7 @@ impl Clusters {
         let Some(mirror) = forward.pop() else {
             let why = format!("{context} has no promoted mirror of this cluster");
             return Err(refusal(why).fix(
-                "name the former primary with --context, and the promoted cluster with --from",
+                "name the former primary with --context, and the promoted cluster with --from; if its mirror was deleted, the offsets of the promotion are unknown, so export each topic here in full before you delete it",
             ));
         };
         if let Some(other) = forward.first() {
@@ -94,7 +104,26 @@ impl Clusters {
             let why = format!("{context} does not report which topics it has copied");
             return Err(refusal(why).fix("upgrade its brokers to this release"));
         }
+        self.check_all_promoted(&mirror)?;
         Ok(Some(mirror))
+    }
+
+    /// A topic that the old mirror still copies would end up read-only on both clusters.
+    pub(super) fn check_all_promoted(&self, old_mirror: &Mirror) -> Outcome {
+        let topics = old_mirror.topics.iter();
+        let unpromoted = topics.filter(|it| it.state != MirrorState::Promoted);
+        let names = Vec::from_iter(unpromoted.map(|it| it.source_topic.as_str()));
+        if names.is_empty() {
+            return Ok(());
+        }
+        let context = &self.new_context;
+        let name = &old_mirror.name;
+        Err(Failure::new("cannot reverse the mirror")
+            .why(format!("{context} has not promoted {}", names.join(", ")))
+            .fix(format!(
+                "promote them with `headwater mirror promote {name} --accept-loss --context {}`, or exclude them from that mirror to leave them here",
+                shell_word(context)
+            )))
     }
 
     /// Creates the reverse mirror without any topic, to check that its file leads to the new primary.

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use headwater_client::{Client, ConsumerRecord, Position, ReversalStep};
 use serde::{Deserialize, Serialize};
 
-use super::PlannedTopic;
+use super::plan::PlannedTopic;
 use crate::failure::{Failure, Outcome};
 use crate::records::envelope::Envelope;
 use crate::records::json::{push_headers, push_string, push_text};
@@ -22,6 +22,8 @@ const PARTIAL_NAME: &str = "saving.partial";
 
 /// A file's name has at most this much of its topic's name, because file systems allow 255 bytes.
 const TOPIC_NAME_BYTES_MAX: usize = 180;
+
+const UUID_BYTES: usize = 36;
 
 /// The directory of the saved files. It is locked, so that two commands cannot write the same file.
 pub(super) struct Directory {
@@ -40,6 +42,14 @@ pub(super) struct Saved {
 pub(super) struct SavedFile {
     pub(super) path: PathBuf,
     pub(super) topic: String,
+}
+
+impl SavedFile {
+    /// Returns the id of the topic whose records the file has.
+    pub(super) fn topic_id(&self) -> Option<&str> {
+        let (name_and_id, _number) = self.path.file_stem()?.to_str()?.rsplit_once('-')?;
+        name_and_id.get(name_and_id.len().checked_sub(UUID_BYTES)?..)
+    }
 }
 
 /// The origin of a saved record. [`Envelope`] has the rest of its line.

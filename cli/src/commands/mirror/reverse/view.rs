@@ -1,20 +1,24 @@
 //! The output of `headwater mirror reverse`.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use headwater_client::ReversalStep;
+use headwater_client::{Mirror, ReversalStep};
 use headwater_settings::shell_word;
 use serde::Serialize;
 
+use super::Args;
+use super::plan::PlannedTopic;
 use super::save::{Saved, SavedFile};
-use super::{Args, PlannedTopic};
 use crate::output::{Printable, columns};
 use crate::session::Session;
 
 #[derive(Serialize)]
 pub(super) struct ReversalView {
     topics: Vec<TopicView>,
-    /// Includes the files of earlier runs.
+    /// The topics that stay writable, because the mirror does not select them.
+    unselected_topics: Vec<String>,
+    /// Includes the files of this reversal's interrupted runs.
     files: Vec<SavedFile>,
 }
 
@@ -24,6 +28,8 @@ pub(super) struct TopicView {
     action: Action,
     /// The partitions that have uncopied offsets.
     partitions: Vec<PartitionView>,
+    /// The uncopied offsets that were deleted here before they could be saved.
+    deleted: Vec<PartitionView>,
     saved_records: Option<u64>,
     file: Option<PathBuf>,
 }
@@ -44,7 +50,11 @@ struct PartitionView {
 }
 
 impl TopicView {
-    pub(super) fn new(topic: &PlannedTopic, saved: Option<Saved>) -> TopicView {
+    pub(super) fn new(
+        topic: &PlannedTopic,
+        old_mirror: &Mirror,
+        saved: Option<Saved>,
+    ) -> TopicView {
         let partitions = topic.plan.partitions.iter().enumerate();
         let partitions = partitions.filter(|(_, it)| !it.offsets.is_empty());
         let partitions = partitions.map(|(partition, it)| PartitionView {
@@ -60,6 +70,7 @@ impl TopicView {
                 _ => Action::Continue,
             },
             partitions: partitions.collect(),
+            deleted: deleted_offsets(topic, old_mirror),
             saved_records: saved.as_ref().map(|it| it.record_count),
             file: saved.map(|it| it.path),
         }
@@ -84,18 +95,65 @@ impl TopicView {
     }
 }
 
+/// Returns the offsets between the promotion and the first record that is left to save.
+fn deleted_offsets(topic: &PlannedTopic, old_mirror: &Mirror) -> Vec<PartitionView> {
+    let id = Some(&topic.plan.topic_id);
+    let mut copies = old_mirror.topics.iter();
+    let Some(copy) = copies.find(|it| it.source_topic_id.as_ref() == id) else {
+        return Vec::new();
+    };
+    let partitions = topic.plan.partitions.iter().enumerate();
+    let partitions = partitions.map(|(partition, uncopied)| {
+        let promoted = copy.partitions.get(partition);
+        PartitionView {
+            partition,
+            start_offset: promoted.and_then(|it| it.end_offset).unwrap_or(0),
+            end_offset: uncopied.offsets.start,
+        }
+    });
+    Vec::from_iter(partitions.filter(|it| it.start_offset < it.end_offset))
+}
+
 impl ReversalView {
-    pub(super) fn new(topics: Vec<TopicView>, files: Vec<SavedFile>) -> ReversalView {
-        ReversalView { topics, files }
+    pub(super) fn new(topics: Vec<TopicView>, unselected_topics: Vec<String>) -> ReversalView {
+        ReversalView {
+            topics,
+            unselected_topics,
+            files: Vec::new(),
+        }
+    }
+
+    /// After the old mirror's deletion, nothing tells which reversal has saved a file.
+    pub(super) fn of_earlier_runs(files: Vec<SavedFile>) -> ReversalView {
+        ReversalView {
+            topics: Vec::new(),
+            unselected_topics: Vec::new(),
+            files,
+        }
+    }
+
+    /// Adds those of the directory's files that belong to this reversal. The records of an earlier
+    /// one may have been written again long ago, and would overwrite newer values.
+    pub(super) fn add_files(&mut self, mut files: Vec<SavedFile>, old_mirror: &Mirror) {
+        let checked = BTreeSet::from_iter(self.topics.iter().flat_map(|it| &it.file));
+        // An interrupted run may have replaced a topic, whose file this run then has not checked.
+        let copies = old_mirror.topics.iter();
+        let mut ids = BTreeSet::from_iter(copies.filter_map(|it| it.source_topic_id.as_deref()));
+        for file in files.iter().filter(|it| checked.contains(&it.path)) {
+            ids.remove(file.topic_id().unwrap_or_default());
+        }
+        files.retain(|file| {
+            checked.contains(&file.path) || file.topic_id().is_some_and(|it| ids.contains(it))
+        });
+        self.files = files;
     }
 
     /// Prints the remaining decisions: the kept topics, and the saved records.
     pub(super) fn explain(&self, args: &Args, session: &Session) {
-        self.warn_of_kept_topics(args, session);
+        self.warn(args, session);
         if !self.files.is_empty() {
-            session
-                .ui
-                .note("to write the saved records to the new primary:");
+            let heading = "to write the saved records to the new primary, unless you have done so:";
+            session.ui.note(heading);
         }
         for SavedFile { path, topic } in &self.files {
             session.ui.note(format!(
@@ -107,7 +165,22 @@ impl ReversalView {
         }
     }
 
-    pub(super) fn warn_of_kept_topics(&self, args: &Args, session: &Session) {
+    /// Names the records and topics that do not reach the new primary.
+    pub(super) fn warn(&self, args: &Args, session: &Session) {
+        if !self.unselected_topics.is_empty() {
+            session.ui.warn(format!(
+                "the mirror does not select these topics, so they stay writable, and are not saved: {}",
+                self.unselected_topics.join(", ")
+            ));
+        }
+        for TopicView { topic, deleted, .. } in &self.topics {
+            for offsets in deleted {
+                session.ui.warn(format!(
+                    "offsets {} to {} of {topic}/{} are lost: they were deleted here before they were copied or saved",
+                    offsets.start_offset, offsets.end_offset, offsets.partition
+                ));
+            }
+        }
         for topic in self.topics.iter().filter(|it| it.action == Action::Keep) {
             session.ui.warn(format!(
                 "{} has no promoted copy of {}, so the topic is kept here, read-only, and saved in full",
