@@ -21,6 +21,6 @@ mod tests;
 
 pub use config::{ConfigError, Login, MskIam, OAuth, Password, SourceConfig, Tls};
 pub use connection::Reserve;
-pub use sasl::{AwsCredentials, CredentialProvider, TokenRequest, TokenResponse};
+pub use sasl::{AwsCredentials, CredentialProvider, Credentials, TokenRequest, TokenResponse};
 pub use source::inspect::{Inspector, Quota};
 pub use source::{GroupKind, KafkaSource};

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use headwater_kafka::ApiKey;
 use headwater_kafka::messages::{MetadataRequest, MetadataResponse};
@@ -38,7 +39,7 @@ pub(crate) enum Target {
 pub(crate) struct Pool {
     file: PathBuf,
     pinned_cluster_id: Option<String>,
-    pub(crate) credentials: Credentials,
+    pub(crate) credentials: Arc<Credentials>,
     state: Mutex<State>,
 }
 
@@ -59,7 +60,7 @@ impl Pool {
         Pool {
             file,
             pinned_cluster_id,
-            credentials: Credentials::default(),
+            credentials: Arc::default(),
             state: Mutex::default(),
         }
     }

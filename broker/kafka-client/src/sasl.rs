@@ -54,14 +54,22 @@ pub struct AwsCredentials {
 
 /// The temporary credentials that all connections to one source share.
 #[derive(Default)]
-pub(crate) struct Credentials {
-    pub(crate) provider: Option<Arc<dyn CredentialProvider>>,
+pub struct Credentials {
+    provider: Option<Arc<dyn CredentialProvider>>,
     token: Cache<OAuth, String>,
     /// Keyed by the profile's name.
     aws: Cache<Option<String>, AwsCredentials>,
 }
 
 impl Credentials {
+    /// Without a provider, OAuth and the process's AWS identity fail with a remedy.
+    pub fn with_provider(provider: Arc<dyn CredentialProvider>) -> Credentials {
+        Credentials {
+            provider: Some(provider),
+            ..Credentials::default()
+        }
+    }
+
     /// Prepares a login at the broker with this `host:port`.
     pub(crate) async fn present<'a>(
         &self,

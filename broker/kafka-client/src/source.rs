@@ -26,7 +26,7 @@ pub use self::groups::GroupKind;
 use self::inspect::Inspector;
 use crate::connection::Reserve;
 use crate::pool::Pool;
-use crate::sasl::CredentialProvider;
+use crate::sasl::Credentials;
 
 /// A Kafka or Headwater cluster. It connects on demand, and needs a Tokio runtime.
 pub struct KafkaSource {
@@ -45,9 +45,9 @@ impl KafkaSource {
         KafkaSource { pool, reserve }
     }
 
-    /// Without a provider, OAuth and the process's AWS identity fail with a remedy.
-    pub fn with_provider(mut self, provider: Option<Arc<dyn CredentialProvider>>) -> KafkaSource {
-        self.pool.credentials.provider = provider;
+    /// Clients of the same source may share `credentials`.
+    pub fn with_credentials(mut self, credentials: Arc<Credentials>) -> KafkaSource {
+        self.pool.credentials = credentials;
         self
     }
 

@@ -68,7 +68,7 @@ use headwater_log::{Now, ProducerMemory};
 pub use headwater_mirror::PartitionName as MirrorPartitionName;
 pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
-pub use mirror::credential_provider;
+pub use mirror::new_source_credentials;
 pub use nearest::nearest_follower;
 pub use produce::{
     CompleteRequest, PartResult, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords,
@@ -197,6 +197,7 @@ struct SharedState {
     tail_cache: TailCache,
     mirrors: headwater_mirror::Mirrors,
     mirror_permits: mirror::MirrorPermits,
+    source_credentials: mirror::SourceCredentials,
     missing_topics: MissingTopics,
     password_permits: login::PasswordPermits,
     issuer_fetches: issuers::IssuerFetches,

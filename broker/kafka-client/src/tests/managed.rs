@@ -12,8 +12,8 @@ use parking_lot::Mutex;
 use super::assert_fails;
 use super::cluster::{Cluster, Exchange, PASSWORD, fetch_request, partition};
 use crate::{
-    AwsCredentials, CredentialProvider, KafkaSource, Login, SourceConfig, TokenRequest,
-    TokenResponse,
+    AwsCredentials, CredentialProvider, Credentials, KafkaSource, Login, SourceConfig,
+    TokenRequest, TokenResponse,
 };
 
 const OAUTH: &str = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n\
@@ -50,7 +50,8 @@ fn with_issuer(source: KafkaSource, status: u16, body: &'static str) -> (KafkaSo
         body,
         requests: Mutex::default(),
     });
-    (source.with_provider(Some(issuer.clone())), issuer)
+    let credentials = Credentials::with_provider(issuer.clone());
+    (source.with_credentials(Arc::new(credentials)), issuer)
 }
 
 /// A script that ends each session at once, and challenges every message but the `accepted` one.

@@ -5,6 +5,7 @@ mod credentials;
 mod host;
 mod responses;
 mod reverse;
+mod source_credentials;
 mod unconfigured;
 
 use std::sync::Arc;
@@ -14,13 +15,14 @@ use headwater_boxed::boxed;
 use headwater_core::limits::{MIRROR_PATTERNS_MAX, MIRROR_TEXT_BYTES_MAX};
 use headwater_core::metadata::{Applied, Command, MirrorChange, MirrorConfig, Rejected};
 use headwater_core::security::Owner;
-use headwater_kafka_client::CredentialProvider;
+use headwater_kafka_client::Credentials;
 use headwater_mirror::PartitionName as MirrorPartitionName;
 use headwater_mirror::{MirrorError, PromoteRequest};
 use headwater_proto::v1;
 use tokio::sync::Semaphore;
 
 use self::host::MirrorHost;
+pub(super) use self::source_credentials::SourceCredentials;
 use self::unconfigured::Unconfigured;
 use super::Broker;
 use super::admin::preview;
@@ -28,12 +30,14 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{MIRROR_PROMOTIONS_MAX, MIRROR_VERIFICATIONS_MAX};
 
-/// Returns the provider of tokens and AWS credentials for one source, if this build has one.
-pub fn credential_provider() -> Option<Arc<dyn CredentialProvider>> {
+/// Returns an empty cache of tokens and AWS credentials, with a provider if this build has one.
+pub fn new_source_credentials() -> Arc<Credentials> {
     #[cfg(feature = "clouds")]
-    return Some(Arc::<credentials::Provider>::default());
+    return Arc::new(Credentials::with_provider(
+        Arc::<credentials::Provider>::default(),
+    ));
     #[cfg(not(feature = "clouds"))]
-    None
+    Arc::default()
 }
 
 /// Limits the operations that may read whole partitions. Further ones wait.

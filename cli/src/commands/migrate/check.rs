@@ -81,7 +81,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     // This command runs only a few fetches at once, so grant every memory reservation.
     let reserve: Reserve = Arc::new(|_| Box::pin(async { Arc::new(()) as Memory }));
     let source = KafkaSource::new(args.source_config, None, reserve)
-        .with_provider(headwater_broker::facade::credential_provider());
+        .with_credentials(headwater_broker::facade::new_source_credentials());
     session
         .ui
         .note(format!("checking {}", config.bootstrap_servers.join(", ")));

@@ -153,7 +153,8 @@ impl Host for MirrorHost<'_> {
             async move { Arc::new(budget.take(bytes).await) as Memory }.boxed()
         };
         let source = KafkaSource::new(file, mirror.source_cluster.clone(), Arc::new(reserve));
-        Arc::new(source.with_provider(super::credential_provider()))
+        let credentials = self.0.shared.source_credentials.of(&mirror.config.source);
+        Arc::new(source.with_credentials(credentials))
     }
 
     fn leader_state(&self, key: PartitionKey) -> Option<LeaderState> {
