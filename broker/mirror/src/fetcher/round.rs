@@ -49,6 +49,16 @@ impl Round {
             "a stopped copy is part of a fetch"
         );
         let result = match source.fetch(self.leader, request).await {
+            // A pause ends this task only at the next poll. Until then, records that the source
+            // has accepted after the pause must not be copied.
+            Ok(_)
+                if host
+                    .image()
+                    .mirror(&mirror.name)
+                    .is_ok_and(|it| it.is_paused) =>
+            {
+                Ok(())
+            }
             Ok(response) => self.apply(host, source, mirror, response).await,
             Err(error) => Err(error.into()),
         };
