@@ -232,7 +232,7 @@ fn unrecorded_remedy(reason: FindingReason) -> Option<&'static str> {
             "raise the source's retention or the mirror's rate limit; consumers of the copy never get these records",
         ),
         FindingReason::MirrorSourceWritten => Some(
-            "move the remaining producers to this cluster and produce those records again; `headwater mirror delete` ends this check",
+            "move the remaining producers to this cluster and produce those records again; this finding lasts as long as the mirror",
         ),
         _ => None,
     }
