@@ -133,7 +133,8 @@ fn grpc_needs(method: &str) -> Forms {
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
         "CreateMirror" | "UpdateMirror" | "PauseMirror" | "ResumeMirror" | "VerifyMirror"
         | "PromoteMirror" | "DeleteMirror" => &[(Plain, &[(Alter, Cluster)])],
-        "PlanReversal" | "ReplaceTopic" => &[(Plain, &[(Alter, Cluster)])],
+        "PlanReversal" => &[(Plain, &[(Alter, Cluster)])],
+        "ReplaceTopic" => &[(Plain, &[(Alter, Cluster), (Delete, Topic)])],
         "GetMirror" | "ListMirrors" => &[(Plain, &[(Describe, Cluster)])],
         "GetTopicReadOnly" => &[(Plain, &[(Describe, Topic)])],
         "SetTopicReadOnly" => &[(Plain, &[(AlterConfigs, Topic)])],
@@ -261,6 +262,8 @@ fn rows() -> Vec<Row> {
 /// The resources of a row's call.
 struct Names {
     topic: String,
+    /// Nil if the call creates the topic.
+    topic_id: uuid::Uuid,
     /// The id of the topic `shared`.
     shared_id: uuid::Uuid,
     group: String,
@@ -343,6 +346,7 @@ impl Row {
                     &["", "LAST_COPY", "INVALID_FIELD", "DISRUPTION_UNSAFE"]
                 }
                 "ReplaceBroker" | "VerifyMirror" => &["INVALID_FIELD"],
+                "ReplaceTopic" => &["MIRROR_NOT_FOUND"],
                 _ => &[""],
             },
             Call::Kafka(..) => &[""],
@@ -460,11 +464,12 @@ async fn check_table(brokers: usize, dial: Dial) {
     changes.extend(needs.into_iter().flat_map(strongest_without));
     cluster.change(changes).await;
     cluster.create("shared").await;
-    let shared_id = {
+    let find_id = |cluster: &TestCluster, topic: &str| {
         let broker = cluster.brokers[0].broker.facade();
-        let name = broker.topic_name("topic", "shared").unwrap();
-        broker.image().topic(&name).unwrap().id.0
+        let name = broker.topic_name("topic", topic).unwrap();
+        broker.image().topic(&name).map(|it| it.id.0)
     };
+    let shared_id = find_id(&cluster, "shared").unwrap();
 
     let mut failures = Vec::new();
     for (index, (row, callers)) in rows.iter().zip(callers).enumerate() {
@@ -499,6 +504,7 @@ async fn check_table(brokers: usize, dial: Dial) {
         };
         let leader = crate::cluster::broker_id(&cluster.brokers[leader]).0 as i32;
         let names = Names {
+            topic_id: find_id(&cluster, &topic).unwrap_or_default(),
             topic,
             shared_id,
             group,
@@ -577,6 +583,7 @@ async fn each_call_but_api_versions_needs_a_login() {
     let cluster = TestCluster::authenticated(1, &[]).await;
     let names = Names {
         topic: "t".into(),
+        topic_id: uuid::Uuid::nil(),
         shared_id: uuid::Uuid::nil(),
         group: "g".into(),
         leader: 1,

@@ -532,11 +532,16 @@ pub(super) async fn call(
         )),
         "PlanReversal" => errors(&send!(
             MirrorServiceClient.plan_reversal,
-            v1::PlanReversalRequest::default()
+            message!(PlanReversalRequest {
+                topic_id: names.topic_id.to_string()
+            })
         )),
         "ReplaceTopic" => errors(&send!(
             MirrorServiceClient.replace_topic,
-            v1::ReplaceTopicRequest::default()
+            message!(ReplaceTopicRequest {
+                name: "absent",
+                topic_id: names.topic_id.to_string()
+            })
         )),
         "ListMirrors" => showing(
             &send!(MirrorServiceClient.list_mirrors, v1::ListMirrorsRequest {}),
