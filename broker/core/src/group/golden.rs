@@ -8,6 +8,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::assignor::Assignor;
 use super::backup::{Backup, GroupOffsets};
+use super::baseline::Baseline;
 use super::classic::{Generation, GenerationMember, MemberAssignment, MemberInfo};
 use super::key::{GroupEpoch, InstanceId, MemberId};
 use super::log_ends::{LogEnds, PartitionEnd};
@@ -363,6 +364,43 @@ fn a_mirrored_offset_keeps_its_bytes() {
         &[backup],
         Backup::encode,
         |bytes| Backup::decode(bytes).unwrap(),
+    );
+}
+
+#[test]
+fn baselines_and_a_queues_copied_start_keep_their_bytes() {
+    use crate::pb::group::{CopiedStart, QueuePartition};
+    let commit = |index, baseline| {
+        let offset = CommittedOffset::at(Offset::new(400)).with_baseline(Some(baseline));
+        (PartitionIdx(index), Some(offset))
+    };
+    let commits = Change::Topic {
+        topic: topic_id(1),
+        initial_partitions: 6,
+        offsets: vec![
+            commit(3, Baseline::at(Offset::new(300))),
+            commit(4, Baseline::NO_OFFSET),
+        ],
+    };
+    let message = QueuePartition {
+        topic: topic_id(1).0.into(),
+        partition: 3,
+        end_offset: 50,
+        copied: Some(CopiedStart {
+            offset: 40,
+            serial: 77,
+        }),
+        ..QueuePartition::default()
+    };
+    let (key, stored) = super::queue::StoredPartition::decode(message).unwrap();
+    check(
+        "group.Record-baselines",
+        &[commits, Change::QueuePartition(key, stored)],
+        |change| encode(&group(), change),
+        |bytes| match decode(bytes).unwrap() {
+            Decoded::Group(_, change) => change,
+            other => panic!("{other:?}"),
+        },
     );
 }
 

@@ -55,3 +55,23 @@ fn the_state_of_the_clocks_keeps_its_bytes() {
         <[u8]>::to_vec,
     );
 }
+
+#[test]
+fn a_clock_that_is_behind_keeps_its_bytes() {
+    let mut image = decode_image(&encode_image(&image())).unwrap();
+    image.feature_level = GAPS_LEVEL;
+    let broker = image.brokers().next().unwrap().peer().broker;
+    let event = ClockEvent {
+        anomaly: ClockAnomaly::Jump,
+        time_ms: TIME_MS - 100_000_000,
+        expected_ms: TIME_MS,
+    };
+    let before = image.clone();
+    let result = image.apply(&Command::ReportClock(ReportClock { broker, event }));
+    check(
+        "metadata.Outcome-clock-behind",
+        &[Outcome::encode(&before, &image, &result)],
+        Vec::clone,
+        <[u8]>::to_vec,
+    );
+}

@@ -5,7 +5,10 @@ use crate::metadata::testing::{
     change_mirror, create, link, mirror_config, registration, set_link, update,
 };
 use crate::metadata::wire::Outcome;
-use crate::metadata::{Applied, GAPS_LEVEL, LinkState, MirrorChange, MirrorEvent};
+use crate::metadata::{
+    Applied, DeleteTopic, GAPS_LEVEL, LinkState, MirrorChange, MirrorEvent, ReplaceTopic,
+    Replacement,
+};
 
 #[test]
 fn mirrors_keep_their_bytes() {
@@ -94,8 +97,8 @@ fn mirrors_keep_their_bytes() {
     );
 }
 
-#[test]
-fn a_mirrors_stored_facts_keep_their_bytes_and_need_level_14() {
+/// Returns a cluster at level 14 with the mirror `old`.
+fn with_mirror() -> Image {
     let mut image = Image::empty_at(GAPS_LEVEL);
     image.apply(&form_cluster()).unwrap();
     let broker = RegisterBroker {
@@ -108,13 +111,63 @@ fn a_mirrors_stored_facts_keep_their_bytes_and_need_level_14() {
         config: mirror_config(),
     };
     image.apply(&mirror).unwrap();
+    image
+}
+
+#[test]
+fn a_replacement_keeps_its_bytes_and_needs_level_14() {
+    let mut image = with_mirror();
+    let id = topic_id(1);
+    let topic = Command::CreateTopic(create("orders", 1, 2));
+    let read_only = Command::SetReadOnly {
+        id,
+        is_read_only: true,
+    };
+    for command in [topic, read_only] {
+        image.apply(&command).unwrap();
+    }
+    let replace = ReplaceTopic {
+        id,
+        expected_revision: image.topic_by_id(id).unwrap().revision,
+        replacement: Replacement {
+            successor: topic_id(2),
+            shared_ends: vec![Offset::new(5); 2],
+        },
+        default_namespace: "default".into(),
+        create_time_ms: TIME_MS,
+    };
+    let changes = [
+        MirrorChange::ReplaceTopic(replace),
+        MirrorChange::DeleteReplaced(DeleteTopic { id, tiered: false }),
+    ];
+    let commands = changes.map(|change| change_mirror(&image, change));
+    assert!(commands.iter().all(|it| it.feature_level() == GAPS_LEVEL));
+    check(
+        "metadata.Command-replacement",
+        &commands,
+        encode_command,
+        |bytes| decode_command(bytes).unwrap(),
+    );
+    let before = image.clone();
+    let result = image.apply(&commands[0]);
+    check(
+        "metadata.Outcome-replacement",
+        &[Outcome::encode(&before, &image, &result)],
+        Vec::clone,
+        <[u8]>::to_vec,
+    );
+}
+
+#[test]
+fn a_mirrors_stored_facts_keep_their_bytes_and_need_level_14() {
+    let mut image = with_mirror();
     let topic = MirrorChange::CreateTopic {
-        topic: create("orders", 1, 1),
+        topic: create("orders", 1, 2),
         link: link(LinkState::Mirroring),
     };
     image.apply(&change_mirror(&image, topic)).unwrap();
     let event = |topic| MirrorEvent {
-        partition: topic_id(topic).partition(crate::ids::PartitionIdx(0)),
+        partition: topic_id(topic).partition(crate::ids::PartitionIdx(1)),
         start: Offset::new(10),
         end: Offset::new(60),
     };
