@@ -31,6 +31,7 @@ pub(in crate::cluster) struct ReplicaAudit {
     /// The state that a slow reader holds, until this time.
     held: Option<(Arc<PublishedState>, u64)>,
     must_copy_again: bool,
+    is_leading: bool,
 }
 
 /// An audit is repeated when one of these changes.
@@ -95,7 +96,13 @@ impl Simulation {
                 compaction.unerased_end = compaction.disk_tombstone_removal_offset;
             }
             compaction.leader_epoch = compaction.leader_epoch.max(epoch);
-            let tombstone_removal_offset = &mut compaction.disk_tombstone_removal_offset;
+        }
+        // The checker sees only the last state that a shard's step has published. So a replica can
+        // raise the offset as the leader, and be a follower when the checker sees the result.
+        let is_leading = state.leading_epoch.is_some();
+        let was_leading = std::mem::replace(&mut local.audit.borrow_mut().is_leading, is_leading);
+        if is_leading || was_leading {
+            let tombstone_removal_offset = &mut history.compaction.disk_tombstone_removal_offset;
             *tombstone_removal_offset = state
                 .view
                 .compaction()
