@@ -149,12 +149,16 @@ impl ProduceCursor {
         name: &TopicName,
     ) -> Result<&'a Topic, CursorMismatch> {
         let own = TopicId::from_slice(&self.topic_id).and_then(|id| image.topic_by_id(id));
+        let partition_count = self.partition_count as usize;
         match own {
-            Some(topic) if topic.name != *name => {
+            Some(topic) if topic.name == *name && topic.partitions.len() >= partition_count => {
+                Ok(topic)
+            }
+            _ if image.revision().0 < self.revision => Err(CursorMismatch::StaleImage),
+            // A replaced topic has lost its name to a successor, so its clients see it as deleted.
+            Some(topic) if topic.name != *name && topic.replacement.is_none() => {
                 Err(CursorMismatch::Invalid(InvalidCursor::OtherTopic))
             }
-            Some(topic) if topic.partitions.len() >= self.partition_count as usize => Ok(topic),
-            _ if image.revision().0 < self.revision => Err(CursorMismatch::StaleImage),
             _ => Err(CursorMismatch::TopicGone),
         }
     }

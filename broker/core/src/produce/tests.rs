@@ -65,7 +65,8 @@ fn stale_metadata_is_not_mistaken_for_a_deleted_topic() {
         assert_eq!(mismatch(&cursor, stale, "orders"), expected);
     }
     let other = CursorMismatch::Invalid(InvalidCursor::OtherTopic);
-    assert_eq!(mismatch(&cursor, &image, "payments"), Some(other));
+    let current = first_cursor(&image);
+    assert_eq!(mismatch(&current, &image, "payments"), Some(other));
     let deleted = ProduceCursor {
         topic_id: vec![9; 16],
         ..first_cursor(&image)

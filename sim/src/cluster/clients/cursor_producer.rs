@@ -93,9 +93,7 @@ impl Simulation {
     fn open_cursor(&mut self) -> Option<(TopicName, Bytes)> {
         let image = self.check.image.clone();
         let index = self.rng.below(image.topics().count() as u64);
-        // A replaced topic has a new name, which a broker with older metadata would reject.
-        let topic = image.topics().nth(index as usize);
-        let topic = topic.filter(|it| it.replacement.is_none())?;
+        let topic = image.topics().nth(index as usize)?;
         let cursor = ProduceCursor::new(ProducerId(self.next_id() as i64), topic);
         Some((topic.name.clone(), cursor.to_bytes()))
     }

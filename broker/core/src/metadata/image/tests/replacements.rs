@@ -63,6 +63,21 @@ fn link_successor(image: &mut Image, phase: CopyPhase) {
 }
 
 #[test]
+fn a_rename_makes_no_produce_cursor_invalid() {
+    use crate::produce::CursorMismatch::{StaleImage, TopicGone};
+    use crate::produce::ProduceCursor;
+    let before = stopped();
+    let mut after = before.clone();
+    after.apply(&replace(&before, |_| {})).unwrap();
+    for (origin, current, expected) in [(&before, &after, TopicGone), (&after, &before, StaleImage)]
+    {
+        let topic = origin.topic_by_id(topic_id(1)).unwrap();
+        let cursor = ProduceCursor::new(crate::ids::ProducerId(7), topic);
+        assert_eq!(cursor.topic(current, &topic.name).err(), Some(expected));
+    }
+}
+
+#[test]
 fn a_replaced_topic_is_renamed_and_never_seen_as_deleted() {
     let before = stopped();
     let mut after = before.clone();
