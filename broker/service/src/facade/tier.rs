@@ -30,6 +30,9 @@ pub struct PartitionTier {
     pub head: Option<Head>,
     /// All records below this offset are committed.
     pub high_watermark: Offset,
+    /// First offset on the local disk, at the same instant as `local_bytes`. `view` is older, and
+    /// retention may have deleted a segment since.
+    pub local_start: Offset,
     /// Size on the local disk.
     pub local_bytes: u64,
     /// Bytes and segments in the tier; `None` if the manifest is currently unreadable.
@@ -94,6 +97,7 @@ impl Broker {
                     view,
                     head,
                     high_watermark: published.high_watermark,
+                    local_start: published.view.local_start(),
                     local_bytes: published.size_bytes,
                     tiered_size: tiered,
                     uploading_count: uploading.unwrap_or_default(),

@@ -181,7 +181,7 @@ fn partition_to_wire(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierS
         partition: status.partition as i32,
         tiering: status.tiering,
         log_start_offset: view.log_start.to_i64(),
-        local_start_offset: view.local_start.to_i64(),
+        local_start_offset: status.local_start.to_i64(),
         tier_start_offset: status
             .head
             .map(|head| head.start.max(view.log_start).to_i64()),
