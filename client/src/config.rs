@@ -75,7 +75,7 @@ pub struct ClientConfig {
     /// before the connection is closed. Default: 30 s.
     pub request_timeout: Duration,
     /// Time without a response after which a keepalive ping is sent. The connection is closed if
-    /// the ping is not acknowledged within 5 s. Default: 15 s.
+    /// the ping is not acknowledged within 5 s. Default: 5 s.
     pub keepalive_interval: Duration,
     /// Initial delay before reconnecting. It doubles with each failure and is jittered. Default: 50
     /// ms.
@@ -101,7 +101,7 @@ impl ClientConfig {
             read_uncommitted: false,
             connect_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
-            keepalive_interval: Duration::from_secs(15),
+            keepalive_interval: Duration::from_secs(5),
             backoff_initial: Duration::from_millis(50),
             backoff_max: Duration::from_secs(2),
             trace_injector: None,

@@ -203,7 +203,7 @@ impl ClientProcess {
         Wait::up_to(TIMEOUT).until(&awaited, has_reported).await;
     }
 
-    fn log(&self) -> String {
+    pub(crate) fn log(&self) -> String {
         let log = std::fs::read(self.scratch.path().join(STDERR_FILE)).unwrap_or_default();
         String::from_utf8_lossy(&log).into_owned()
     }

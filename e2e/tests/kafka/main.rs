@@ -19,6 +19,7 @@ mod patterns;
 mod proxy;
 mod scenarios;
 mod share_groups;
+mod silence;
 mod stopped_coordinator;
 mod tour;
 mod transactions;

@@ -141,6 +141,10 @@ impl Driver {
         command
             .args(arguments.split(' '))
             .env("HEADWATER_CLIENT_RACK", site.rack.unwrap_or_default())
+            .envs(
+                site.has_default_timeouts
+                    .then_some(("DEFAULT_TIMEOUTS", "1")),
+            )
             .stdin(Stdio::piped())
             .stdout(Stdio::piped());
         let mut process =

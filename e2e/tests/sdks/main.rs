@@ -9,6 +9,7 @@ mod producers;
 mod queues;
 mod racks;
 mod released;
+mod silence;
 mod workload;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +37,8 @@ struct Site {
     rack: Option<&'static str>,
     /// Programs to run instead of an SDK's usual `driver`, by the SDK's directory.
     drivers: BTreeMap<&'static str, PathBuf>,
+    /// Whether the drivers keep their SDK's request timeout.
+    has_default_timeouts: bool,
 }
 
 impl Site {
@@ -57,6 +60,7 @@ impl Site {
             cluster,
             rack,
             drivers: BTreeMap::new(),
+            has_default_timeouts: false,
         };
         let context = format!(
             "current: test\ncontexts:\n- name: test\n  endpoint: {}\n  namespace: default\n  \

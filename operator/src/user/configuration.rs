@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_crds::User;
 use kube::ResourceExt as _;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::validate::ValidUser;
 use crate::secrets::escape_property;
@@ -15,6 +15,23 @@ const MOUNT_PATH: &str = "/etc/headwater/user";
 /// The path at which the pod of a ServiceAccount projects its token.
 const TOKEN_PATH: &str = "/var/run/secrets/headwater/token";
 const JAVA_PACKAGE: &str = "org.apache.kafka.common.security";
+/// For each Kafka client, the timeouts with which it leaves a dead machine within seconds.
+/// `e2e/tests/kafka/silence.rs` tests this file.
+const TIMEOUTS: &str = include_str!("timeouts.json");
+
+/// Returns the timeouts of a client as properties. One file serves producers and consumers, whose
+/// timeouts are the same in these clients.
+fn timeout_properties(client: &str) -> String {
+    let timeouts: Value = serde_json::from_str(TIMEOUTS).unwrap_or_default();
+    let settings = timeouts[client]["producer"]
+        .as_object()
+        .into_iter()
+        .flatten();
+    let lines: Vec<String> = settings
+        .map(|(name, value)| format!("{name}={value}\n"))
+        .collect();
+    lines.concat()
+}
 
 /// Returns the keys of the Secret. Without a password, the user logs in with a token.
 pub(super) fn files(
@@ -43,6 +60,8 @@ pub(super) fn files(
         escape_property(&ca)
     );
     let mut librdkafka = format!("{common}ssl.ca.location={MOUNT_PATH}/ca.crt\n");
+    java += &timeout_properties("java");
+    librdkafka += &timeout_properties("librdkafka");
     let mut files = BTreeMap::new();
     let login = if let Some(password) = password {
         let quoted = password.replace('\\', "\\\\").replace('"', "\\\"");
@@ -79,6 +98,7 @@ pub(super) fn files(
         ("bootstrap-servers", bootstrap),
         ("client.properties", java),
         ("librdkafka.properties", librdkafka),
+        ("timeouts.json", TIMEOUTS.to_owned()),
         (
             "context.yaml",
             serde_yaml::to_string(&contexts).unwrap_or_default(),
@@ -87,4 +107,31 @@ pub(super) fn files(
     let external = valid.cluster.spec.external.as_ref();
     files.extend(external.map(|it| ("external-address", it.address.clone())));
     files
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_has_the_tested_timeouts() {
+        let page = include_str!("../../../docs/reference/client-timeouts.md");
+        let clients: BTreeMap<String, BTreeMap<String, BTreeMap<String, u32>>> =
+            serde_json::from_str(TIMEOUTS).unwrap();
+        for (client, roles) in clients {
+            let cell = |role: &str| {
+                let settings = roles[role]
+                    .iter()
+                    .map(|(name, ms)| format!("`{name}` {ms}"));
+                Vec::from_iter(settings).join(", ")
+            };
+            let expected = if matches!(&*client, "java" | "librdkafka") {
+                assert_eq!(roles["producer"], roles["consumer"]);
+                format!("\n{}```", timeout_properties(&client))
+            } else {
+                format!("| {client} | {} | {} |", cell("producer"), cell("consumer"))
+            };
+            assert!(page.contains(&expected), "{expected}");
+        }
+    }
 }

@@ -38,7 +38,11 @@ func main() {
 }
 
 func run(args []string) (err error) {
-	client, err := headwater.NewClient(&headwater.Config{RequestTimeout: 5 * time.Second})
+	var config headwater.Config
+	if os.Getenv("DEFAULT_TIMEOUTS") == "" {
+		config.RequestTimeout = 5 * time.Second
+	}
+	client, err := headwater.NewClient(&config)
 	if err != nil {
 		return err
 	}

@@ -7,12 +7,13 @@ import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from datetime import datetime, timedelta, timezone
+from typing import Any
 
 from grpc import StatusCode
 
 import headwater
 
-REQUEST_TIMEOUT = 5
+CLIENT_OPTIONS: dict[str, Any] = {} if "DEFAULT_TIMEOUTS" in os.environ else {"request_timeout": 5}
 PROCESSING_TIMEOUT = 20
 SEND_INTERVAL = 0.02
 OUTSTANDING_MAX = 500

@@ -197,7 +197,7 @@ async def run(client: aio.Client) -> None:
 
 async def main() -> None:
     try:
-        async with aio.Client(request_timeout=events.REQUEST_TIMEOUT) as client:
+        async with aio.Client(**events.CLIENT_OPTIONS) as client:
             try:
                 await run(client)
             except headwater.Error as error:  # Closing can take long, and fail for another reason.

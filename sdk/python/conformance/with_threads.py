@@ -196,7 +196,7 @@ def run(client: headwater.Client) -> None:
 
 def main() -> None:
     try:
-        with headwater.Client(request_timeout=events.REQUEST_TIMEOUT) as client:
+        with headwater.Client(**events.CLIENT_OPTIONS) as client:
             try:
                 run(client)
             except headwater.Error as error:  # Closing can take long, and fail for another reason.

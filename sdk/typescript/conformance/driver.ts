@@ -262,7 +262,7 @@ function run(client: Client, [command, name = "", ...rest]: string[]): Promise<u
 }
 
 try {
-  await using client = new Client({ requestTimeoutMs: 5000 });
+  await using client = new Client(process.env.DEFAULT_TIMEOUTS ? {} : { requestTimeoutMs: 5000 });
   await run(client, process.argv.slice(2)).catch(fail);
 } catch (error) {
   fail(error);

@@ -15,6 +15,8 @@ export interface CallOptions<Response> {
   signal?: AbortSignal;
   /** How long the request lets the broker wait for records. This time is added to the timeout of each attempt. */
   waitMs?: number;
+  /** Replaces the client's request timeout. */
+  timeoutMs?: number;
   /** If false, the call makes only one attempt. This is for callers that have their own retry loop. */
   retries?: boolean;
   /** Checks each response. If it throws, the attempt counts as failed. */
@@ -146,17 +148,16 @@ export class Connection {
     method: MethodDefinition<Request, Response>,
     request: Buffer,
     signal: AbortSignal,
-    { waitMs = 0, retries = true, validate, onRetry }: CallOptions<Response>,
+    { waitMs = 0, timeoutMs = this.requestTimeoutMs, retries = true, validate, onRetry }: CallOptions<Response>,
   ): Promise<Response> {
     const giveUpAt = performance.now() + (retries ? this.#config.retryTimeoutMs : 0);
-    const timeoutMs = this.#config.requestTimeoutMs + waitMs;
     for (const backoff = new Backoff(); ;) {
       signal.throwIfAborted();
       const channel = this.#currentChannel();
       const header = this.#config.authorization?.();
       try {
         const response = method.responseDeserialize(
-          await channel.call(method.path, request, header, timeoutMs, signal),
+          await channel.call(method.path, request, header, timeoutMs + waitMs, signal),
         );
         validate?.(response);
         return response;

@@ -36,11 +36,13 @@ const COMMIT_INTERVAL_MS = 200
 const readUncommitted = process.env.ISOLATION_LEVEL !== 'read_committed'
 
 const [bootstrap, step, topic, ...args] = process.argv.slice(2)
+const { requestTimeout, metadataMaxAge } = JSON.parse(process.env.CLIENT_TIMEOUTS ?? '{}')
 const kafka = new Kafka({
   brokers: bootstrap.split(','),
   logLevel: logLevel.ERROR,
   logCreator: () => toStandardError,
   ...loginSettings(),
+  requestTimeout,
 })
 
 /** @returns {Pick<kafkajs.KafkaConfig, 'ssl' | 'sasl'>} */
@@ -74,7 +76,7 @@ function printJson(line) {
 
 /** @param {string} codec */
 async function produce(codec) {
-  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
+  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, metadataMaxAge })
   await producer.connect()
   let partialLine = ''
   for await (const chunk of process.stdin.setEncoding('utf8')) {
@@ -131,7 +133,7 @@ async function read(count, since) {
  * @param {string} groupId
  */
 async function readInGroup(count, groupId) {
-  const consumer = kafka.consumer({ groupId, readUncommitted })
+  const consumer = kafka.consumer({ groupId, readUncommitted, metadataMaxAge })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   let remaining = count
@@ -164,7 +166,7 @@ async function readInGroup(count, groupId) {
  * @param {string | undefined} offset the offset to seek to in partition 0
  */
 async function follow(groupId, offset) {
-  const consumer = kafka.consumer({ groupId, readUncommitted })
+  const consumer = kafka.consumer({ groupId, readUncommitted, metadataMaxAge })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   await consumer.run({
@@ -205,7 +207,7 @@ function printMessage(partition, { offset, timestamp, key, value, headers = {} }
 
 /** @param {string} source */
 async function transact(source) {
-  const producer = kafka.producer({ transactionalId: topic })
+  const producer = kafka.producer({ transactionalId: topic, metadataMaxAge })
   /** @type {kafkajs.Transaction} */
   let transaction
   /** @type {Record<string, (words: string[]) => Promise<unknown>>} */

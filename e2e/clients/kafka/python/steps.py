@@ -11,6 +11,7 @@ REQUEST_BYTES_MAX = 2 << 20
 COMMIT_INTERVAL_MS = 200
 RACK = os.environ.get("CLIENT_RACK", "")
 ISOLATION_LEVEL = os.environ.get("ISOLATION_LEVEL", "read_uncommitted")
+TIMEOUTS: dict[str, Any] = json.loads(os.environ.get("CLIENT_TIMEOUTS", "{}"))
 
 
 class InputRecord(NamedTuple):

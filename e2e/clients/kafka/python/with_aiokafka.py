@@ -17,6 +17,7 @@ from steps import (
     COMMIT_INTERVAL_MS,
     ISOLATION_LEVEL,
     REQUEST_BYTES_MAX,
+    TIMEOUTS,
     Transactions,
     input_records,
     print_json,
@@ -30,7 +31,7 @@ class TokenProvider(AbstractTokenProvider):
         return login.secret()
 
 
-LOGIN = login.keyword_settings(TokenProvider())
+COMMON = login.keyword_settings(TokenProvider()) | TIMEOUTS
 
 
 async def produce(bootstrap: str, topic: str, codec: str) -> None:
@@ -45,7 +46,7 @@ async def produce(bootstrap: str, topic: str, codec: str) -> None:
         compression_type=None if codec == "none" else codec,
         enable_idempotence=True,
         max_request_size=REQUEST_BYTES_MAX,
-        **LOGIN,
+        **COMMON,
     ) as producer:
         records = input_records()
         while record := await asyncio.to_thread(next, records, None):
@@ -72,7 +73,7 @@ def consumer(
         enable_auto_commit=auto_commit,
         auto_commit_interval_ms=COMMIT_INTERVAL_MS,
         isolation_level=ISOLATION_LEVEL,
-        **LOGIN,
+        **COMMON,
     )
 
 
@@ -114,7 +115,7 @@ async def print_records(reader: AIOKafkaConsumer, count: int) -> None:
 
 
 async def administer(bootstrap: str, topic: str) -> None:
-    admin = AIOKafkaAdminClient(bootstrap_servers=bootstrap, **LOGIN)
+    admin = AIOKafkaAdminClient(bootstrap_servers=bootstrap, **COMMON)
     await admin.start()
     try:
         configs = {"max.message.bytes": "2000000"}
@@ -144,7 +145,7 @@ async def print_topic(admin: AIOKafkaAdminClient, topic: str) -> None:
 
 
 async def transact(bootstrap: str, topic: str, source: str) -> None:
-    producer = AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **LOGIN)
+    producer = AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **COMMON)
     loop = asyncio.get_running_loop()
 
     def wait(call: Coroutine[Any, Any, object]) -> None:

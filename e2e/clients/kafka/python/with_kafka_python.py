@@ -15,6 +15,7 @@ from steps import (
     COMMIT_INTERVAL_MS,
     ISOLATION_LEVEL,
     REQUEST_BYTES_MAX,
+    TIMEOUTS,
     Transactions,
     input_records,
     print_json,
@@ -37,7 +38,7 @@ class TokenProvider(OAUTH.AbstractTokenProvider):  # type: ignore[misc, name-def
         return login.secret()
 
 
-LOGIN = login.keyword_settings(TokenProvider())
+COMMON = login.keyword_settings(TokenProvider()) | TIMEOUTS
 
 
 def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> None:
@@ -45,7 +46,7 @@ def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> No
         bootstrap_servers=bootstrap,
         compression_type=None if codec == "none" else codec,
         max_request_size=REQUEST_BYTES_MAX,
-        **LOGIN,
+        **COMMON,
         **settings,
     )
 
@@ -78,7 +79,7 @@ def consumer(bootstrap: str, group: str | None, auto_commit: bool = False) -> Ka
         enable_auto_commit=auto_commit,
         auto_commit_interval_ms=COMMIT_INTERVAL_MS,
         **ISOLATION,
-        **LOGIN,
+        **COMMON,
     )
 
 
@@ -124,7 +125,7 @@ def print_records(reader: KafkaConsumer, count: int) -> None:
 
 
 def administer(bootstrap: str, topic: str) -> None:
-    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **LOGIN)
+    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **COMMON)
     configs = {"max.message.bytes": "2000000"}
     admin.create_topics({topic: {"num_partitions": 2, "configs": configs}})
     print_topic(admin, topic)
@@ -148,7 +149,7 @@ def print_topic(admin: KafkaAdminClient, topic: str) -> None:
 
 
 def transact(bootstrap: str, topic: str, source: str) -> None:
-    producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **LOGIN)
+    producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **COMMON)
 
     def add_offset(offset: int) -> None:
         offsets = {TopicPartition(source, 0): OffsetAndMetadata(offset, "", -1)}

@@ -6,11 +6,11 @@ from kafka import KafkaAdminClient
 from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
 
 from steps import print_json, run
-from with_kafka_python import LOGIN, follow, produce, read, read_in_group
+from with_kafka_python import COMMON, follow, produce, read, read_in_group
 
 
 def administer(bootstrap: str, topic: str) -> None:
-    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **LOGIN)
+    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **COMMON)
     configs = {"max.message.bytes": "2000000"}
     admin.create_topics([NewTopic(topic, 2, 1, topic_configs=configs)])
     print_topic(admin, topic)

@@ -29,6 +29,7 @@ from steps import (
     ISOLATION_LEVEL,
     RACK,
     REQUEST_BYTES_MAX,
+    TIMEOUTS,
     Transactions,
     input_records,
     print_json,
@@ -39,15 +40,15 @@ from steps import (
 # The time after which librdkafka needs a new token.
 TOKEN_SECONDS = 600
 
-LOGIN = login.librdkafka_settings()
+COMMON = login.librdkafka_settings() | TIMEOUTS
 if login.MECHANISM == "OAUTHBEARER":
-    LOGIN["oauth_cb"] = lambda _: (login.secret(), time.time() + TOKEN_SECONDS)
+    COMMON["oauth_cb"] = lambda _: (login.secret(), time.time() + TOKEN_SECONDS)
 
 
 def produce(bootstrap: str, topic: str, codec: str) -> None:
     producer = Producer(
         {
-            **LOGIN,
+            **COMMON,
             "bootstrap.servers": bootstrap,
             "enable.idempotence": True,
             "compression.type": codec,
@@ -89,7 +90,7 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
 def consumer(bootstrap: str, group: str, auto_commit: bool = False) -> Consumer:
     return Consumer(
         {
-            **LOGIN,
+            **COMMON,
             "bootstrap.servers": bootstrap,
             "client.rack": RACK,
             "group.id": group,
@@ -154,7 +155,7 @@ def print_records(reader: Consumer, count: int) -> None:
 
 
 def administer(bootstrap: str, topic: str) -> None:
-    admin = AdminClient({**LOGIN, "bootstrap.servers": bootstrap})
+    admin = AdminClient({**COMMON, "bootstrap.servers": bootstrap})
     config = {"max.message.bytes": "2000000"}
     admin.create_topics([NewTopic(topic, 2, 1, config=config)])[topic].result()
     print_topic(admin, topic)
@@ -178,7 +179,7 @@ def print_topic(admin: AdminClient, topic: str) -> None:
 
 
 def transact(bootstrap: str, topic: str, source: str) -> None:
-    producer = Producer({**LOGIN, "bootstrap.servers": bootstrap, "transactional.id": topic})
+    producer = Producer({**COMMON, "bootstrap.servers": bootstrap, "transactional.id": topic})
 
     def send(key: bytes) -> None:
         producer.produce(topic, key, key)

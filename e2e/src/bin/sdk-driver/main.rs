@@ -46,7 +46,10 @@ fn main() -> Result<ExitCode> {
 }
 
 async fn run() -> Result<()> {
-    let config = ClientConfig::from_env().request_timeout(Duration::from_secs(5));
+    let mut config = ClientConfig::from_env();
+    if std::env::var_os("DEFAULT_TIMEOUTS").is_none() {
+        config.request_timeout = Duration::from_secs(5);
+    }
     let client = Client::connect(config).await?;
     let arguments: Vec<_> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {

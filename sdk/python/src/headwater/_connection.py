@@ -113,9 +113,13 @@ class Stream(Generic[Response]):
         if not self.error:
             self._requests.put(request.SerializeToString())
 
+    async def wait(self, timeout: float) -> bool:
+        """Waits for a message or the stream's end. Returns False after the timeout."""
+        return await self._changed.wait_until(lambda: self._responses or self.error, monotonic() + timeout)
+
     async def receive(self, timeout: float = float("inf")) -> Response:
         """Returns the next message, or raises the error that has ended the stream."""
-        if not await self._changed.wait_until(lambda: self._responses or self.error, monotonic() + timeout):
+        if not await self.wait(timeout):
             self.end(timed_out(f"{self.connection.address} has sent nothing for {timeout:.3g} s"))
         if self._responses:
             return self._response_type.FromString(self._responses.popleft())

@@ -1,8 +1,9 @@
 // The unary calls of a group member. An ACL may let a user read a topic but deny `describe`. If the broker denies a
 // lookup, these functions use `Fetch` instead, which needs only `read`.
 import { setTimeout as sleep } from "node:timers/promises";
+import { status } from "@grpc/grpc-js";
 import type { CallOptions, Connection } from "../connection.js";
-import { fromEntry, hasReason } from "../errors.js";
+import { fromEntry, hasReason, HeadwaterError } from "../errors.js";
 import { ClusterServiceService } from "../gen/headwater/v1/cluster_service.js";
 import { ConsumerServiceService, FetchRequest, type FetchResponse } from "../gen/headwater/v1/consumer_service.js";
 import { ListOffsetsRequest, type PartitionOffset, TopicServiceService } from "../gen/headwater/v1/topic_service.js";
@@ -44,6 +45,14 @@ export async function checkTopics(connection: Connection, topics: string[], sign
       await sleep(delayMs, undefined, { signal });
     }
   }
+}
+
+/** Whether the current broker leaves a request for metadata unanswered for `timeoutMs`. */
+export function isBrokerSilent(connection: Connection, topics: string[], timeoutMs: number): Promise<boolean> {
+  return connection.call(ClusterServiceService.getMetadata, { topics, rack: "" }, { retries: false, timeoutMs }).then(
+    () => false,
+    (error: unknown) => error instanceof HeadwaterError && error.code === status.DEADLINE_EXCEEDED,
+  );
 }
 
 /**

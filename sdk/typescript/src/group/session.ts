@@ -6,10 +6,17 @@ import { extend, hasReason, type HeadwaterError, isTransient, unavailable } from
 import type { ConsumeOpen, ConsumeRequest, ConsumeResponse } from "../gen/headwater/v1/consumer_service.js";
 import type { CommittedOffset, GroupOffset } from "../gen/headwater/v1/group_service.js";
 import type { Stream } from "../stream.js";
+import { isBrokerSilent } from "./lookups.js";
 
 const TICK_MS = 250;
 /** The broker sends a message at least this often. */
 const BROKER_HEARTBEAT_MS = 5000;
+/**
+ * After this many ticks without a message, the member checks whether the broker hangs. That is only slightly longer
+ * than a heartbeat takes, so that the member can reach another broker within the default session timeout.
+ */
+const SILENT_TICKS_MAX = BROKER_HEARTBEAT_MS / TICK_MS + 2;
+const SILENCE_CHECK_TIMEOUT_MS = 2000;
 
 interface Listener {
   /** Returns the first message of a new stream. */
@@ -42,6 +49,7 @@ export class Session {
   #retryAt = 0;
   #retryTimer: NodeJS.Timeout | undefined;
   #failingSince: number | undefined;
+  #topics: string[] = [];
   #silentTicks = 0;
   /** The ticks since the stream was opened, or since a commit was sent or answered. */
   #waitingTicks = 0;
@@ -137,7 +145,9 @@ export class Session {
         onMessage: (message) => this.#onMessage(message),
         onEnd: (error) => this.#onEnd(error),
       });
-      this.#stream.write({ open: { ...this.#listener.open(), epoch: this.epoch } });
+      const open = this.#listener.open();
+      this.#topics = open.topics;
+      this.#stream.write({ open: { ...open, epoch: this.epoch } });
     } catch (error) {
       this.#fail(extend(error, "the member has not joined"));
     }
@@ -227,6 +237,19 @@ export class Session {
     const isSilent = ++this.#silentTicks * TICK_MS > BROKER_HEARTBEAT_MS + requestTimeoutMs;
     const isOverdue = isWaiting && ++this.#waitingTicks * TICK_MS > BROKER_HEARTBEAT_MS + requestTimeoutMs;
     if (isSilent || isOverdue) this.#stream?.abandon("no response in time", status.DEADLINE_EXCEEDED);
+    else if (this.#silentTicks === SILENT_TICKS_MAX) void this.#checkSilence();
     this.#listener.onTick();
+  }
+
+  /** Ends the stream if its broker ignores a request too. If it responds, the stream is merely slow. */
+  async #checkSilence(): Promise<void> {
+    const stream = this.#stream;
+    if (!stream) return;
+    // If the client has already left the stream's broker, the request would go to another one.
+    const isSilent =
+      !stream.isCurrent || (await isBrokerSilent(this.#connection, this.#topics.slice(0, 1), SILENCE_CHECK_TIMEOUT_MS));
+    if (isSilent && this.#silentTicks >= SILENT_TICKS_MAX) {
+      stream.abandon("it has stopped responding", status.DEADLINE_EXCEEDED);
+    }
   }
 }

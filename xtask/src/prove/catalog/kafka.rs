@@ -10,7 +10,7 @@ const INSTALL_PROOFS: &str = "e2e/clients/kafka/install-proofs";
 /// Filters for the tests that start their own brokers. These tests ignore
 /// `HEADWATER_KAFKA_BROKERS`, so running them again with that variable would test nothing new.
 const WITH_OWN_BROKERS: &str = "consumer_protocol:: delivery:: external:: logs_in_ nearest:: patterns:: \
-    reads_a_compacted stopped_coordinator:: tour::";
+    reads_a_compacted silence:: stopped_coordinator:: tour::";
 
 pub(super) fn units() -> Vec<Unit> {
     let protocol = with_programs("kafka-protocol", 4)
@@ -34,6 +34,7 @@ fn clients() -> Vec<Unit> {
         unit("kafka-differences/delivery", 2)
             .builds(INSTALL_PROOFS)
             .tests(suite.take("apache_kafka_").threads(1)),
+        unit("kafka-clients/silence", 10).tests(suite.take("silence::")),
         unit("kafka-clients/failover", 8).tests(suite.take("failover:: long::")),
     ];
     let rest = suite.rest();

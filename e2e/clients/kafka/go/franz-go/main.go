@@ -47,6 +47,13 @@ func (c client) withCommon(options []kgo.Opt) []kgo.Opt {
 	if os.Getenv("GROUP_PROTOCOL") == "consumer" {
 		options = append(options, kgo.ServerSideBalancer())
 	}
+	steps.ApplyTimeouts(map[string]func(time.Duration){
+		"DialTimeout":            func(it time.Duration) { options = append(options, kgo.DialTimeout(it)) },
+		"FetchMaxWait":           func(it time.Duration) { options = append(options, kgo.FetchMaxWait(it)) },
+		"MetadataMinAge":         func(it time.Duration) { options = append(options, kgo.MetadataMinAge(it)) },
+		"ProduceRequestTimeout":  func(it time.Duration) { options = append(options, kgo.ProduceRequestTimeout(it)) },
+		"RequestTimeoutOverhead": func(it time.Duration) { options = append(options, kgo.RequestTimeoutOverhead(it)) },
+	})
 	login := steps.ReadLogin()
 	switch login.Mechanism {
 	case "SCRAM-SHA-256":

@@ -41,9 +41,10 @@ func (c client) transport() *kafka.Transport {
 }
 
 func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
+	transport := c.transport()
 	writer := &kafka.Writer{
 		Addr:      kafka.TCP(c.bootstrap...),
-		Transport: c.transport(),
+		Transport: transport,
 		Topic:     topic,
 		Balancer: kafka.BalancerFunc(func(message kafka.Message, _ ...int) int {
 			return message.WriterData.(int)
@@ -56,6 +57,11 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 		Async:       true,
 		Completion:  printResults,
 	}
+	steps.ApplyTimeouts(map[string]func(time.Duration){
+		"Transport.DialTimeout": steps.Into(&transport.DialTimeout),
+		"Transport.MetadataTTL": steps.Into(&transport.MetadataTTL),
+		"Writer.WriteTimeout":   steps.Into(&writer.WriteTimeout),
+	})
 	steps.Check(writer.Compression.UnmarshalText([]byte(codec)))
 	for input := range records {
 		message := kafka.Message{
@@ -86,6 +92,10 @@ func (c client) reader(topic string, config kafka.ReaderConfig) *kafka.Reader {
 	config.Brokers, config.Dialer, config.Topic = c.bootstrap, c.dialer, topic
 	// Close waits for the pending fetch, by default for ten seconds.
 	config.MaxWait = time.Second
+	steps.ApplyTimeouts(map[string]func(time.Duration){
+		"Dialer.Timeout":       steps.Into(&config.Dialer.Timeout),
+		"ReaderConfig.MaxWait": steps.Into(&config.MaxWait),
+	})
 	config.ErrorLogger = log.Default()
 	if steps.ReadsCommitted {
 		config.IsolationLevel = kafka.ReadCommitted

@@ -32,6 +32,11 @@ func main() {
 		if steps.ReadsCommitted {
 			config.Consumer.IsolationLevel = sarama.ReadCommitted
 		}
+		steps.ApplyTimeouts(map[string]func(time.Duration){
+			"Net.DialTimeout":  steps.Into(&config.Net.DialTimeout),
+			"Net.ReadTimeout":  steps.Into(&config.Net.ReadTimeout),
+			"Producer.Timeout": steps.Into(&config.Producer.Timeout),
+		})
 		configureLogin(config, steps.ReadLogin())
 		return client{bootstrap, config}
 	})

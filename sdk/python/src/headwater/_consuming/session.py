@@ -11,14 +11,19 @@ from grpc import StatusCode
 from headwater._connection import Stream
 from headwater._consuming.lookups import is_describe_denied, resolve_topic
 from headwater._consuming.partition import Key, Partition, describe, moved
-from headwater._errors import Error, from_entry
+from headwater._errors import Error, from_entry, timed_out
 from headwater._loop import Notifier
 from headwater._transport import Transport
 from headwater.v1 import consumer_service_pb2 as pb
+from headwater.v1.cluster_service_pb2 import GetMetadataRequest, GetMetadataResponse
 from headwater.v1.types_pb2 import Position
 
 # An idle broker sends a heartbeat at this interval.
 _BROKER_HEARTBEAT_INTERVAL = 5.0
+# After a slightly longer silence, the member checks whether the broker hangs, so that it can reach another one within
+# the default session timeout.
+_SILENCE_MAX = _BROKER_HEARTBEAT_INTERVAL + 0.5
+_SILENCE_CHECK_TIMEOUT = 2.0
 # To retry unavailable partitions, the member opens a new stream after one of these delays. A new stream drops the
 # prefetched records, so a member that has such records uses the longer delay.
 _REOPEN_IDLE_DELAY = 1.0
@@ -192,8 +197,9 @@ class Session:
             else:
                 self._on_response(stream, first)
             while True:
-                timeout = _BROKER_HEARTBEAT_INTERVAL + self._transport.config.request_timeout
-                self._on_response(stream, await stream.receive(timeout))
+                if not await stream.wait(_SILENCE_MAX):
+                    await self._check_silence(stream)
+                self._on_response(stream, await stream.receive(self._transport.config.request_timeout))
         except Error as error:
             failure = error
         finally:
@@ -209,6 +215,15 @@ class Session:
             await asyncio.sleep(_REJOIN_DELAY)
         else:
             await self._transport.recover(stream, failure)
+
+    async def _check_silence(self, stream: Stream[pb.ConsumeResponse]) -> None:
+        """Ends the stream if its broker ignores a request too. If it responds, the stream is merely slow."""
+        request = GetMetadataRequest(topics=self._template.topics[:1])
+        try:
+            await stream.connection.call(request, GetMetadataResponse, _SILENCE_CHECK_TIMEOUT, stream.authorization)
+        except Error as error:
+            if error.code == StatusCode.DEADLINE_EXCEEDED and not await stream.wait(0):
+                stream.end(timed_out(f"{stream.connection.address} has stopped responding"))
 
     def _disconnect(self, stream: Stream[pb.ConsumeResponse]) -> None:
         self._stream = None

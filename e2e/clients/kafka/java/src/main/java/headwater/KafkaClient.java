@@ -62,6 +62,8 @@ public final class KafkaClient {
     private KafkaClient(String bootstrap) throws IOException {
         settings = Login.settings();
         settings.put("bootstrap.servers", bootstrap);
+        var timeouts = JSON.readTree(System.getenv().getOrDefault("CLIENT_TIMEOUTS", "{}"));
+        timeouts.properties().forEach(it -> settings.put(it.getKey(), it.getValue().asText()));
     }
 
     public static void main(String[] arguments) throws Exception {
