@@ -9,6 +9,7 @@ mod mirrors;
 mod operations;
 mod partitions;
 mod queues;
+mod rebalance;
 mod reporter;
 mod security;
 mod security_options;
@@ -34,6 +35,7 @@ pub use mirrors::{
 pub use mirrors::{ReversalPlan, ReversalStep, UncopiedOffsets};
 pub use operations::ResumedCleanup;
 pub use queues::{Queue, QueuePartition, QueueSettings, Redrive, RedriveOptions};
+pub use rebalance::{BrokerLoadChange, PlanCost, Rebalance};
 pub use security_options::{ClaimMapping, SecurityOptions};
 pub use settings::{BrokerSettings, EffectiveSetting, RetentionPreview};
 

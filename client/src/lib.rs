@@ -175,13 +175,14 @@ mod transport;
 mod wire;
 
 pub use admin::{
-    Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ExtendedTopic, ExtendedTopicConfig,
-    Mirror, MirrorConfig, MirrorCounts, MirrorCoverage, MirrorInventory, MirrorItem, MirrorState,
-    MirrorSubject, MirrorVerification, MirroredPartition, MirroredTopic, NamedBroker,
-    PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, RecordedFinding,
-    RecordedFindings, Redrive, RedriveOptions, ReplicationTransport, ResetTo, ResumedCleanup,
-    RetentionPreview, ReversalPlan, ReversalStep, SecurityOptions, SourcePartition, TopicGaps,
-    TopicReadOnly, UncomparedOffsets, UncopiedOffsets, VerifiedPartition,
+    Admin, BrokerLoadChange, BrokerSettings, ClaimMapping, EffectiveSetting, ExtendedTopic,
+    ExtendedTopicConfig, Mirror, MirrorConfig, MirrorCounts, MirrorCoverage, MirrorInventory,
+    MirrorItem, MirrorState, MirrorSubject, MirrorVerification, MirroredPartition, MirroredTopic,
+    NamedBroker, PlanCost, PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings,
+    Rebalance, RecordedFinding, RecordedFindings, Redrive, RedriveOptions, ReplicationTransport,
+    ResetTo, ResumedCleanup, RetentionPreview, ReversalPlan, ReversalStep, SecurityOptions,
+    SourcePartition, TopicGaps, TopicReadOnly, UncomparedOffsets, UncopiedOffsets,
+    VerifiedPartition,
 };
 pub use client::Client;
 pub use config::{

@@ -215,10 +215,8 @@ impl ClusterService for Service {
     ) -> Result<Response<v1::RebalancePartitionsResponse>, Status> {
         let principal = self.principal(&request);
         let validate_only = request.into_inner().validate_only;
-        let plan = self
-            .operate(&principal, Operation::Rebalance, validate_only)
-            .await?;
-        Ok(Response::new(v1::RebalancePartitionsResponse { plan }))
+        let response = self.rebalance(&principal, validate_only).await?;
+        Ok(Response::new(response))
     }
 
     async fn move_partition(

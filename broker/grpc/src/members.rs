@@ -7,7 +7,7 @@ use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::metadata::{AdminState, Broker, Command, Image};
-use headwater_core::placement::{LastCopies, Operation};
+use headwater_core::placement::{LastCopies, Operation, RepairProgress};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::change_members_request::Change;
@@ -90,6 +90,9 @@ impl MemberChange {
             Change::ScaleIn(v1::ScaleIn { broker_ids }) => {
                 Operation::ScaleIn(broker_ids.into_iter().map(id).collect::<Result<_, _>>()?)
             }
+            Change::Repair(v1::Repair { broker_ids }) => {
+                Operation::Repair(broker_ids.into_iter().map(id).collect::<Result<_, _>>()?)
+            }
             Change::Keep(broker) => Operation::Undrain(id(broker)?),
             Change::Replace(replace) => Operation::Replace {
                 old: id(replace.broker_id)?,
@@ -106,6 +109,17 @@ impl MemberChange {
             Change::Rebalance(_) => Operation::Rebalance,
         };
         Ok(MemberChange::Operation(operation))
+    }
+}
+
+fn repair_progress(image: &Image, broker: BrokerId) -> v1::RepairProgress {
+    let progress = RepairProgress::of(image, broker);
+    v1::RepairProgress {
+        movable: progress.movable as i32,
+        copying: progress.copying as i32,
+        without_host: progress.without_host as i32,
+        without_source: progress.without_source as i32,
+        at_risk: progress.at_risk as i32,
     }
 }
 
@@ -151,17 +165,23 @@ pub fn members_response(image: &Image, quorum_leader: Option<BrokerId>) -> v1::G
             assigned: is_assigned || topics.is_some(),
             last_copy_topics: named.map(|it| (*it).to_owned()).collect(),
             only_last_copies: last_copies.is_some() && !is_assigned,
+            repair: broker.fenced.then(|| repair_progress(image, broker.id)),
         }
     };
+    let replica_counts = image
+        .all_partitions()
+        .map(|(_, it)| it.final_replicas().len());
     v1::GetMembersResponse {
         members: image.brokers().map(member).collect(),
         retired_storage_ids: image.retired_storage().map(|id| id.to_string()).collect(),
         quorum_leader: quorum_leader.map(|leader| leader.0 as i32),
         token_holder: image.disruption_token().map(|token| token.broker.0 as i32),
         any_may_stop: image.may_any_broker_stop(),
+        holder_may_stop: image.may_token_holder_stop(),
         partitions_syncing: syncing_count,
         partitions_unavailable: unavailable_count,
         leaders_displaced: image.partitions_with_non_preferred_leader().count() as i32,
         topics_missing_replicas: image.topics_missing_replicas().count() as i32,
+        replication_factor_max: replica_counts.max().unwrap_or(0) as i32,
     }
 }

@@ -1,10 +1,13 @@
 //! Converts administrative operations on brokers between wire messages and domain types.
 
+use headwater_broker_service::facade::RebalanceCost;
 use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::{Broker, COMPACTION_LEVEL, FEATURE_LEVEL, Image, ReplicaMove};
-use headwater_core::placement::{LastCopies, Operation, Plan, PlannedMove, default_replacement};
+use headwater_core::placement::{
+    BrokerCost, LastCopies, Operation, Plan, PlannedMove, default_replacement,
+};
 use headwater_proto::v1;
 use tonic::Request;
 
@@ -32,7 +35,23 @@ impl Service {
         let planned = self
             .broker
             .start_operation(principal, operation, validate_only);
-        Ok(Some(plan_to_wire(&planned.await?, &self.broker.image())))
+        let plan = planned.await?.plan;
+        Ok(Some(plan_to_wire(&plan, &self.broker.image())))
+    }
+
+    pub(super) async fn rebalance(
+        &self,
+        principal: &Principal,
+        validate_only: bool,
+    ) -> Result<v1::RebalancePartitionsResponse, BrokerError> {
+        let started = self
+            .broker
+            .start_operation(principal, Operation::Rebalance, validate_only)
+            .await?;
+        Ok(v1::RebalancePartitionsResponse {
+            plan: Some(plan_to_wire(&started.plan, &self.broker.image())),
+            cost: started.cost.as_ref().map(cost_to_wire),
+        })
     }
 
     pub(super) async fn replace(
@@ -159,6 +178,22 @@ fn upgrade_plan(image: &Image, level: u32) -> v1::UpgradePlan {
         target_level: level.max(image.feature_level()) as i32,
         outdated_brokers: outdated.map(to_wire).collect(),
         compacted_topics: compacted.map(|topic| topic.name.to_string()).collect(),
+    }
+}
+
+fn cost_to_wire(cost: &RebalanceCost) -> v1::PlanCost {
+    let broker_to_wire = |it: &BrokerCost| v1::BrokerLoadChange {
+        broker_id: it.broker.0 as i32,
+        capacity_bytes: it.capacity_bytes as i64,
+        disk_bytes_before: it.before.disk_bytes as i64,
+        disk_bytes_after: it.after.disk_bytes as i64,
+        leader_bytes_per_second_before: it.before.leader_bytes_per_second as i64,
+        leader_bytes_per_second_after: it.after.leader_bytes_per_second as i64,
+    };
+    v1::PlanCost {
+        bytes_to_copy: cost.bytes_to_copy as i64,
+        estimated_ms: cost.estimated_ms as i64,
+        brokers: cost.brokers.iter().map(broker_to_wire).collect(),
     }
 }
 

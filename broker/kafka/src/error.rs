@@ -119,6 +119,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::NotRestoredFrom
         | Reason::ChangeFailed
         | Reason::NotServing
+        | Reason::LoadUnknown
         | Reason::WrongStorage
         | Reason::DiskNotEmpty
         | Reason::WrongCluster => Code::UnknownServerError,

@@ -45,6 +45,7 @@ pub struct Log {
     pub(crate) local_start: Offset,
     pub(crate) synced_end: Offset,
     pub(crate) end: Offset,
+    pub(crate) appended_bytes: u64,
     pub(crate) epochs: Arc<Epochs>,
     /// Incremented on every change of `epochs`.
     pub(crate) epochs_version: u64,
@@ -150,6 +151,11 @@ impl Log {
             .iter()
             .map(|segment| segment.size_bytes())
             .sum()
+    }
+
+    /// Returns the bytes appended since the log was opened. Deleting records does not lower it.
+    pub fn appended_bytes(&self) -> u64 {
+        self.appended_bytes
     }
 
     /// Returns the number of local segments, including those waiting to be reclaimed.
@@ -311,6 +317,7 @@ impl Log {
         }
         drop(aborts);
         self.end = header.end_offset();
+        self.appended_bytes += header.size_bytes as u64;
         self.active_since_ms
             .get_or_insert(now.monotonic_ms.cast_signed());
         let append_time_ms = self.record_append_time(header.base_offset, now);

@@ -306,6 +306,8 @@ pub enum Bug {
     ClockTrustedAtStart,
     /// Times that a wrong clock has stored stay in the future.
     FutureDatesKept,
+    /// The balancer moves replicas and leaders for any improvement, however small.
+    BalancerWithoutThreshold,
 }
 
 #[cfg(feature = "planted")]

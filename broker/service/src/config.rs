@@ -27,9 +27,9 @@ pub use parse::Machine;
 pub use print::print;
 pub use raw::{Layers, RawConfig};
 pub use settings::{
-    DescribedSetting, DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging,
-    MappedAddress, MappedListen, OptionalListen, Security, Settings, Storage, Tier, TopicDefaults,
-    Web,
+    Balance, DescribedSetting, DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat,
+    Logging, MappedAddress, MappedListen, OptionalListen, Security, Settings, Storage, Tier,
+    TopicDefaults, Web,
 };
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ mod access;
 mod admin;
 mod append_times;
 pub mod authorization_header;
+mod balancer;
 mod calls;
 mod cleanup;
 mod cluster;
@@ -24,6 +25,8 @@ mod group_lists;
 mod health;
 mod issuers;
 mod last_records;
+mod leader_traffic;
+mod load;
 mod login;
 mod metrics;
 mod mirror;
@@ -34,6 +37,7 @@ mod produce;
 mod queue;
 mod quota;
 mod reassign;
+mod rebalance;
 mod recorded_findings;
 mod replicas;
 mod reports;
@@ -70,6 +74,7 @@ pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
 pub use mirror::new_source_credentials;
 pub use nearest::nearest_follower;
+pub use operate::StartedOperation;
 pub use produce::{
     CompleteRequest, PartResult, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords,
 };
@@ -77,6 +82,7 @@ pub use queue::{
     QueueFetch, QueueFetched, QueuePlan, QueueRecords, QueueSession, QueueView, RedriveRequest,
     Redriven,
 };
+pub use rebalance::RebalanceCost;
 pub use reports::{QuorumView, Reports, ZoneReport};
 pub use resources::ManagedResources;
 pub use route::key_of;
@@ -96,7 +102,7 @@ use crate::peer::replication::Transfers;
 use crate::runtime::auth::{AnonymousClients, Audit, UsageTable};
 use crate::runtime::clock::Clock;
 use crate::runtime::error::BrokerError;
-use crate::runtime::findings::{Findings, MissingTopics};
+use crate::runtime::findings::{Finding, Findings, MissingTopics};
 use crate::runtime::memory::Memory;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::net::OpenConnections;
@@ -205,6 +211,9 @@ struct SharedState {
     anonymous_clients: AnonymousClients,
     traffic: traffic::TrafficHistory,
     topic_growth: topic_rates::TopicGrowth,
+    leader_traffic: parking_lot::Mutex<leader_traffic::LeaderTraffic>,
+    /// The finding of the balancer's last check, while this broker leads the quorum.
+    imbalance: parking_lot::Mutex<Option<Finding>>,
     resources: parking_lot::Mutex<Arc<ManagedResources>>,
     console_links: console_links::ConsoleLinks,
     redrive_locks: queue::RedriveLocks,

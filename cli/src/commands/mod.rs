@@ -20,6 +20,7 @@ pub(crate) mod migrate;
 pub(crate) mod mirror;
 pub(crate) mod operation;
 pub(crate) mod perf;
+mod plan_cost;
 pub(crate) mod produce;
 pub(crate) mod queue;
 #[cfg(feature = "embedded")]

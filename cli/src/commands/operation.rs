@@ -1,15 +1,16 @@
 //! The common flow of broker operations: show the plan, confirm, then report progress.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use headwater_client::types::{
-    Broker, BrokerDuty, BrokerState, PartitionMetadata, PartitionMove, Plan,
+    Broker, BrokerDuty, BrokerState, PartitionMetadata, PartitionMove, Plan, TopicMetadata,
 };
-use headwater_client::{Admin, Error};
+use headwater_client::{Admin, Error, Rebalance};
 use serde::Serialize;
 
-use crate::failure::{Failure, Outcome};
+use super::plan_cost::CostView;
+use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, print};
 use crate::session::Session;
 use crate::units::pluralize;
@@ -48,27 +49,79 @@ pub(crate) enum WaitCondition {
 
 /// Shows the plan, prompts for confirmation and starts the operation. `operate` is called with
 /// `true` for the dry run, and then with `false` to execute the plan.
-pub(crate) async fn run_operation(
+pub(crate) async fn run_operation<P: Into<PlanView>>(
     action: &str,
     args: &OperationArgs,
     (session, admin): (&Session, &Admin),
     until: WaitCondition,
-    operate: impl AsyncFn(bool) -> Result<Plan, Error>,
+    operate: impl AsyncFn(bool) -> Result<P, Error>,
 ) -> Outcome {
     let failed = |error: Error| Failure::from_client(action, &error);
-    let plan = operate(true).await.map_err(failed)?;
-    print(args.output.output, &PlanView::from(plan))?;
+    let shown: PlanView = operate(true).await.map_err(failed)?.into();
+    print(args.output.output, &shown)?;
     if args.dry_run {
         return Ok(());
     }
     session.ui.confirm(&format!("{action}?"), args.yes)?;
-    operate(false).await.map_err(failed)?;
+    let started: PlanView = operate(false).await.map_err(failed)?.into();
+    if started.moves != shown.moves {
+        let text = "the cluster has changed, so this plan was started instead:";
+        session.ui.note(format!("{text}\n{}", started.table()));
+    }
     if !args.wait {
         let text = "the operation continues in the background; `headwater cluster partitions --moving` shows its progress";
         session.ui.note(text);
         return Ok(());
     }
-    wait(session, admin, until).await.map_err(failed)
+    wait(session, admin, until).await.map_err(failed)?;
+    match until {
+        WaitCondition::ReassignmentsDone => {
+            let metadata = admin.metadata(&[]).await.map_err(failed)?;
+            check_targets(&started.moves, &metadata.topics)?;
+        }
+        WaitCondition::Drained(_) | WaitCondition::Removed(_) => {}
+    }
+    session.ui.note("done");
+    if let WaitCondition::Drained(id) = until
+        && let (_, stuck @ 1..) = count_led_partitions(admin, id).await.map_err(failed)?
+    {
+        session.ui.note(format!(
+            "broker {id} leads {} that no other broker can lead now: without it they are not available",
+            pluralize(stuck, "partition")
+        ));
+    }
+    Ok(())
+}
+
+/// A move also ends when someone stops or replaces it. A deleted topic needs no move.
+fn check_targets(moves: &[MoveView], topics: &[TopicMetadata]) -> Outcome {
+    let as_set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
+    let mut replicas = BTreeMap::new();
+    for topic in topics {
+        for partition in &topic.partitions {
+            replicas.insert((&topic.name, partition.partition), &partition.replicas);
+        }
+    }
+    let has_missed = |it: &&MoveView| {
+        let actual = replicas.get(&(&it.topic, it.partition));
+        actual.is_some_and(|actual| as_set(actual) != as_set(&it.replicas_after))
+    };
+    let missed: Vec<&MoveView> = moves.iter().filter(has_missed).collect();
+    let Some(first) = missed.first() else {
+        return Ok(());
+    };
+    let summary = format!(
+        "{} of {} did not reach the planned brokers",
+        missed.len(),
+        pluralize(moves.len(), "partition")
+    );
+    Err(Failure::new(summary)
+        .exit(Exit::Partial)
+        .why(format!(
+            "the move of {}/{} was stopped or replaced",
+            first.topic, first.partition
+        ))
+        .fix("run the command again, if the moves are still wanted"))
 }
 
 async fn wait(session: &Session, admin: &Admin, until: WaitCondition) -> Result<(), Error> {
@@ -88,15 +141,6 @@ async fn wait(session: &Session, admin: &Admin, until: WaitCondition) -> Result<
             last_progress = progress;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
-    }
-    session.ui.note("done");
-    if let WaitCondition::Drained(id) = until
-        && let (_, stuck @ 1..) = count_led_partitions(admin, id).await?
-    {
-        session.ui.note(format!(
-            "broker {id} leads {} that no other broker can lead now: without it they are not available",
-            pluralize(stuck, "partition")
-        ));
     }
     Ok(())
 }
@@ -158,9 +202,11 @@ impl WaitCondition {
 pub(crate) struct PlanView {
     moves: Vec<MoveView>,
     brokers: Vec<BrokerChangeView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cost: Option<CostView>,
 }
 
-#[derive(Serialize)]
+#[derive(PartialEq, Serialize)]
 struct MoveView {
     topic: String,
     partition: i32,
@@ -192,7 +238,20 @@ impl From<Plan> for PlanView {
         };
         let moves: Vec<MoveView> = plan.moves.into_iter().map(view).collect();
         let brokers = changes_per_broker(&moves);
-        PlanView { moves, brokers }
+        PlanView {
+            moves,
+            brokers,
+            cost: None,
+        }
+    }
+}
+
+impl From<Rebalance> for PlanView {
+    fn from(rebalance: Rebalance) -> PlanView {
+        PlanView {
+            cost: rebalance.cost.map(CostView::from),
+            ..PlanView::from(rebalance.plan)
+        }
     }
 }
 
@@ -242,7 +301,7 @@ pub(crate) fn format_leader(leader: i32) -> String {
     }
 }
 
-fn format_change(before: String, after: String) -> String {
+pub(super) fn format_change(before: String, after: String) -> String {
     if before == after {
         after
     } else {
@@ -250,8 +309,8 @@ fn format_change(before: String, after: String) -> String {
     }
 }
 
-impl Printable for PlanView {
-    fn table(&self) -> String {
+impl PlanView {
+    fn format_moves(&self) -> String {
         if self.moves.is_empty() {
             return "nothing else has to move".to_owned();
         }
@@ -286,6 +345,15 @@ impl Printable for PlanView {
         let brokers = columns(&header, &[0], self.brokers.iter().map(row));
         format!("{text}\n\n{brokers}")
     }
+}
+
+impl Printable for PlanView {
+    fn table(&self) -> String {
+        match &self.cost {
+            Some(cost) => format!("{}\n\n{}", self.format_moves(), cost.table()),
+            None => self.format_moves(),
+        }
+    }
 
     fn names(&self) -> Vec<String> {
         let name = |partition_move: &MoveView| {
@@ -298,6 +366,30 @@ impl Printable for PlanView {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stopped_move_is_no_success() {
+        let planned = PartitionMove {
+            topic: "default/orders".to_owned(),
+            replicas_after: vec![3, 2],
+            ..PartitionMove::default()
+        };
+        let moves = PlanView::from(Plan {
+            moves: vec![planned],
+        })
+        .moves;
+        let topic = |replicas: &[i32]| TopicMetadata {
+            name: "default/orders".to_owned(),
+            partitions: vec![PartitionMetadata {
+                replicas: replicas.to_vec(),
+                ..PartitionMetadata::default()
+            }],
+            ..TopicMetadata::default()
+        };
+        assert!(check_targets(&moves, &[topic(&[1, 2])]).is_err());
+        assert!(check_targets(&moves, &[topic(&[2, 3])]).is_ok());
+        assert!(check_targets(&moves, &[]).is_ok());
+    }
 
     #[test]
     fn plan_shows_moves_and_changes_per_broker() {

@@ -43,6 +43,7 @@ const AUTHENTICATED: &[&str] = &[
 /// Pages whose `headwater` commands run against three brokers.
 const THREE_BROKERS: &[&str] = &[
     "docs/guides/tutorial.md",
+    "docs/operations/balancing.md",
     "docs/operations/cluster.md",
     "docs/operations/maintenance.md",
     "docs/operations/replace-broker.md",

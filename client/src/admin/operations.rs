@@ -107,18 +107,6 @@ impl Admin {
         )
     }
 
-    /// Spreads replicas and leaders evenly across the brokers.
-    ///
-    /// Returns the planned moves, which continue in the background. With `validate_only`, nothing
-    /// is changed.
-    pub async fn rebalance_partitions(&self, validate_only: bool) -> Result<Plan, Error> {
-        let request = v1::RebalancePartitionsRequest { validate_only };
-        let request = self.transport().unary_request(request);
-        let mut service = self.transport().cluster_service();
-        let response = self.unwrap_response(service.rebalance_partitions(request).await)?;
-        required(response.plan, "RebalancePartitionsResponse.plan")
-    }
-
     /// Reassigns one partition to the brokers in `replicas`. The first is the preferred leader.
     ///
     /// An empty list cancels the partition's current reassignment. With `validate_only`, returns

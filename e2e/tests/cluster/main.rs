@@ -6,6 +6,7 @@
 #![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod admin;
+mod balance;
 mod checker;
 mod compaction;
 mod data_directory;
@@ -43,6 +44,7 @@ mod recovery;
 mod refused_streams;
 mod rejections;
 mod remedies;
+mod repair;
 mod replicas;
 mod reports;
 mod requiring_logins;

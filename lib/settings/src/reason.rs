@@ -298,6 +298,8 @@ reasons! {
         "the quorum lost its leader; the change may or may not be applied", "";
     ChangeFailed "CHANGE_FAILED" Unknown No,
         "the metadata change hit a bug and was not applied", "report it, with the log of the quorum's leader";
+    LoadUnknown "LOAD_UNKNOWN" Unavailable Soon,
+        "a live broker has not reported its load, so a rebalance cannot be planned", "retry once it responds or is fenced";
     SecretWrong "SECRET_WRONG" Unauthenticated No,
         "internal listener: the call does not carry the cluster's secret", "";
     TlsRequired "TLS_REQUIRED" Unauthenticated No,

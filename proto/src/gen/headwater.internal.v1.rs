@@ -4547,6 +4547,12 @@ pub struct GetMembersResponse {
     /// The number of topics that lack replicas after a restore or a recovery. `Rebalance` adds them.
     #[prost(int32, tag = "9")]
     pub topics_missing_replicas: i32,
+    /// The highest number of replicas that a partition should have.
+    #[prost(int32, tag = "10")]
+    pub replication_factor_max: i32,
+    /// True if a broker holds the disruption token and would be granted it again. Older brokers leave it unset.
+    #[prost(bool, tag = "15")]
+    pub holder_may_stop: bool,
 }
 /// A broker of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4579,12 +4585,36 @@ pub struct Member {
     /// True if it is assigned such partitions and no others.
     #[prost(bool, tag = "9")]
     pub only_last_copies: bool,
+    /// Set if the broker is fenced. A broker of a version without `Repair` never sets it.
+    #[prost(message, optional, tag = "10")]
+    pub repair: ::core::option::Option<RepairProgress>,
+}
+/// The partitions that still depend on a fenced broker, counted by what `Repair` can do for them. The
+/// first four counts are disjoint, and include the broker's last copies.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RepairProgress {
+    /// `Repair` would start to move these.
+    #[prost(int32, tag = "1")]
+    pub movable: i32,
+    /// These are being moved to other brokers.
+    #[prost(int32, tag = "2")]
+    pub copying: i32,
+    /// No further broker can take a replica of these.
+    #[prost(int32, tag = "3")]
+    pub without_host: i32,
+    /// These have no intact log on a leader, so the fenced broker may hold the last copy.
+    #[prost(int32, tag = "4")]
+    pub without_source: i32,
+    /// Those with fewer than two intact in-sync replicas on live brokers, or with another replica that
+    /// is not one.
+    #[prost(int32, tag = "5")]
+    pub at_risk: i32,
 }
 /// Request for `ChangeMembers`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ChangeMembersRequest {
     /// Exactly one must be set.
-    #[prost(oneof = "change_members_request::Change", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "change_members_request::Change", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
     pub change: ::core::option::Option<change_members_request::Change>,
 }
 /// Nested message and enum types in `ChangeMembersRequest`.
@@ -4614,6 +4644,9 @@ pub mod change_members_request {
         /// Balances replicas or leaders.
         #[prost(message, tag = "7")]
         Rebalance(super::Rebalance),
+        /// Copies the replicas of fenced brokers to live ones.
+        #[prost(message, tag = "8")]
+        Repair(super::Repair),
     }
 }
 /// Sets the rack of a broker.
@@ -4646,6 +4679,13 @@ pub struct Replace {
     /// If true, partitions whose last copy is on the old broker stay there and do not fail the request.
     #[prost(bool, tag = "3")]
     pub keep_last_copies: bool,
+}
+/// Moves the replicas of fenced brokers to live ones, where possible. The brokers stay members.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Repair {
+    /// The ids of the fenced brokers.
+    #[prost(int32, repeated, tag = "1")]
+    pub broker_ids: ::prost::alloc::vec::Vec<i32>,
 }
 /// Balances replicas and leaders.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6879,6 +6919,38 @@ pub struct ZoneTraffic {
     #[prost(uint64, tag = "4")]
     pub unknown_hour_bytes: u64,
 }
+/// Request for `GetLoad`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetLoadRequest {}
+/// Response for `GetLoad`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetLoadResponse {
+    /// The free space above the disk guard's low water mark.
+    #[prost(uint64, tag = "1")]
+    pub free_bytes: u64,
+    /// The broker's setting `replication.move_bytes_per_second`.
+    #[prost(uint64, tag = "2")]
+    pub move_bytes_per_second: u64,
+    /// Every replica that the broker hosts.
+    #[prost(message, repeated, tag = "3")]
+    pub replicas: ::prost::alloc::vec::Vec<ReplicaLoad>,
+}
+/// The load of one replica.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReplicaLoad {
+    /// The topic's UUID, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub topic_id: ::prost::bytes::Bytes,
+    /// The partition's index.
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    /// Excludes segments that are only in the tier. 0 if the log is not open.
+    #[prost(uint64, tag = "3")]
+    pub size_bytes: u64,
+    /// A moving average of the bytes that clients have written and read while this replica was the leader.
+    #[prost(uint64, tag = "4")]
+    pub leader_bytes_per_second: u64,
+}
 /// Generated client implementations.
 pub mod traffic_service_client {
     #![allow(
@@ -6890,7 +6962,7 @@ pub mod traffic_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Reports a broker's recent traffic. Served on the internal listener only.
+    /// Reports a broker's recent traffic and its load. Served on the internal listener only.
     #[derive(Debug, Clone)]
     pub struct TrafficServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -6982,6 +7054,17 @@ pub mod traffic_service_client {
             let path = "/headwater.internal.v1.TrafficService/GetZoneTraffic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Returns the size and traffic of this broker's replicas. Called from feature level 14.
+        pub async fn get_load(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetLoadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetLoadResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.TrafficService/GetLoad";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
     }
 }
 /// Generated server implementations.
@@ -7005,8 +7088,13 @@ pub mod traffic_service_server {
             tonic::Response<super::GetZoneTrafficResponse>,
             tonic::Status,
         >;
+        /// Returns the size and traffic of this broker's replicas. Called from feature level 14.
+        async fn get_load(
+            &self,
+            request: tonic::Request<super::GetLoadRequest>,
+        ) -> std::result::Result<tonic::Response<super::GetLoadResponse>, tonic::Status>;
     }
-    /// Reports a broker's recent traffic. Served on the internal listener only.
+    /// Reports a broker's recent traffic and its load. Served on the internal listener only.
     #[derive(Debug)]
     pub struct TrafficServiceServer<T> {
         inner: Arc<T>,
@@ -7092,6 +7180,17 @@ pub mod traffic_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as TrafficService>::get_zone_traffic(inner, request)
+                    })
+                }
+                "/headwater.internal.v1.TrafficService/GetLoad" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as TrafficService>::get_load(inner, request)
                     })
                 }
                 _ => {

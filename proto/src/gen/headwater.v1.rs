@@ -831,6 +831,46 @@ pub struct RebalancePartitionsResponse {
     /// The resulting reassignments and leader changes.
     #[prost(message, optional, tag = "1")]
     pub plan: ::core::option::Option<Plan>,
+    /// Unset below feature level 14.
+    #[prost(message, optional, tag = "2")]
+    pub cost: ::core::option::Option<PlanCost>,
+}
+/// The work that a plan causes, and its effect on each broker. It is based on the current sizes and
+/// traffic of the partitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PlanCost {
+    /// The bytes that the new replicas must copy.
+    #[prost(int64, tag = "1")]
+    pub bytes_to_copy: i64,
+    /// The time that the busiest sender needs at its `replication.move_bytes_per_second`, in
+    /// milliseconds. A slower disk or network takes longer.
+    #[prost(int64, tag = "2")]
+    pub estimated_ms: i64,
+    /// The live brokers, ordered by id.
+    #[prost(message, repeated, tag = "3")]
+    pub brokers: ::prost::alloc::vec::Vec<BrokerLoadChange>,
+}
+/// The load of a broker before and after a plan.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BrokerLoadChange {
+    /// The broker id.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// The size of its replicas plus the free space above `disk_guard.low_water_bytes`.
+    #[prost(int64, tag = "2")]
+    pub capacity_bytes: i64,
+    /// The size of its replicas, without the segments that are only in the tier.
+    #[prost(int64, tag = "3")]
+    pub disk_bytes_before: i64,
+    /// That size once all moves are complete.
+    #[prost(int64, tag = "4")]
+    pub disk_bytes_after: i64,
+    /// The bytes per second that clients write to and read from the partitions that it leads.
+    #[prost(int64, tag = "5")]
+    pub leader_bytes_per_second_before: i64,
+    /// That traffic once all moves are complete.
+    #[prost(int64, tag = "6")]
+    pub leader_bytes_per_second_after: i64,
 }
 /// Request for `MovePartition`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1440,7 +1480,8 @@ pub mod cluster_service_client {
             let path = "/headwater.v1.ClusterService/ReplaceBroker";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Balances replicas and leaders across the brokers.
+        /// Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+        /// counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
         pub async fn rebalance_partitions(
             &mut self,
             request: impl tonic::IntoRequest<super::RebalancePartitionsRequest>,
@@ -1656,7 +1697,8 @@ pub mod cluster_service_server {
         > {
             Err(tonic::Status::unimplemented("ReplaceBroker"))
         }
-        /// Balances replicas and leaders across the brokers.
+        /// Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+        /// counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
         async fn rebalance_partitions(
             &self,
             request: tonic::Request<super::RebalancePartitionsRequest>,

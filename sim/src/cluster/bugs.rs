@@ -4,8 +4,8 @@
 use headwater_log::planted::Bug;
 
 use super::Profile::{
-    self, Clocks, Compaction, Disasters, Losses, Mirrors, Queues, Replication, Tier, Transactions,
-    Transfers,
+    self, Balance, Clocks, Compaction, Disasters, Losses, Mirrors, Queues, Replication, Tier,
+    Transactions, Transfers,
 };
 
 /// The bugs that the simulator must find, each with a profile and a seed that has found it. The
@@ -117,6 +117,7 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::DeletionUnrecorded, Losses, 585_032_522_145),
     (Bug::ClockTrustedAtStart, Clocks, 1),
     (Bug::FutureDatesKept, Clocks, 1),
+    (Bug::BalancerWithoutThreshold, Balance, 1),
 ];
 
 /// The bugs that few or no seeds reach, so that a test or the model checker must find them. They

@@ -6,6 +6,7 @@
 
 mod admin;
 mod agenda;
+mod balance;
 pub mod bugs;
 mod check;
 mod clients;

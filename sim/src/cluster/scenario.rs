@@ -1,6 +1,7 @@
 //! The parameters of a run. Each seed enables a different subset of faults and actions, because
 //! one that is always on hides the bugs that appear only without it (swarm testing).
 
+mod balance;
 mod compaction;
 mod disasters;
 mod losses;
@@ -13,6 +14,7 @@ mod transfers;
 use clap::ValueEnum as _;
 use headwater_core::limits::RESERVED_OFFSETS_MIN;
 
+pub(super) use self::balance::{BALANCER_DELAY_MS, BalanceScenario};
 pub(super) use self::compaction::CompactionScenario;
 pub(super) use self::disasters::RECOVERY_POINT_MS;
 pub use self::profile::Profile;
@@ -94,6 +96,7 @@ pub(super) struct Scenario {
     pub(super) transfers: Option<TransferScenario>,
     /// If set, the budget of each data directory. The operating system then refuses descriptors too.
     pub(super) descriptors_max: Option<usize>,
+    pub(super) balance: Option<BalanceScenario>,
 }
 
 /// Chances per mille.
@@ -118,6 +121,9 @@ impl Scenario {
         }
         if profile == Profile::Queues {
             return scenario.with_queues(seed, &mut extra);
+        }
+        if profile == Profile::Balance {
+            return scenario.with_balancer(seed, &mut extra);
         }
         if profile == Profile::Clocks {
             return scenario.with_wrong_clocks(&mut extra);
@@ -274,6 +280,7 @@ impl Scenario {
             queue_memory_bytes: None,
             transfers: None,
             descriptors_max: None,
+            balance: None,
         }
     }
 }

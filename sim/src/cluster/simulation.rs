@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::admin::LogEndSamples;
 use super::agenda::Agenda;
+use super::balance::Balancers;
 use super::check::Checker;
 use super::clients::{Consumer, CursorProducer, Producer, Response};
 use super::disaster::Disasters;
@@ -107,6 +108,7 @@ pub(super) struct Simulation {
     pub(super) tier: Option<TierWorld>,
     pub(super) mirrors: Option<MirrorWorld>,
     pub(super) disasters: Disasters,
+    pub(super) balancers: Balancers,
     pub(super) log_end_samples: LogEndSamples,
     pub(super) check: Checker,
 }
@@ -145,6 +147,7 @@ impl Simulation {
             transfers: TransferStore::default(),
             tier: profile.has_tier(seed).then(|| TierWorld::for_seed(seed)),
             disasters: Disasters::default(),
+            balancers: Balancers::default(),
             log_end_samples: LogEndSamples::default(),
             check: Checker::default(),
         }
@@ -162,6 +165,7 @@ impl Simulation {
         }
         self.run_until(self.now_ms + self.scenario.duration_ms);
         self.recover();
+        self.await_balance();
         if self.scenario.has_wrong_clocks {
             self.await_expiry_of_all_records();
         }
@@ -277,6 +281,7 @@ impl Simulation {
                 self.tend_rebuilt_cluster();
                 self.create_missing_topic();
                 self.attach_clients();
+                self.tick_balancers();
                 self.check_liveness();
                 self.check_age_of_deleted_records();
                 self.check_tier_ownership();

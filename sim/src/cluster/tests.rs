@@ -176,3 +176,13 @@ fn the_transfer_objects_of_stopped_processes_are_deleted() {
     });
     assert_eq!(failure(seed.unwrap(), None), None);
 }
+
+#[test]
+fn a_balancer_without_a_threshold_is_found() {
+    let failure = |seed, bug| run(Profile::Balance, seed, bug, false).failure;
+    let seed = (1..=20).find(|seed| {
+        let failure = failure(*seed, Some(Bug::BalancerWithoutThreshold));
+        failure.is_some_and(|it| it.contains("the balancer does not converge"))
+    });
+    assert_eq!(failure(seed.unwrap(), None), None);
+}

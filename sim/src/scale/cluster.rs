@@ -100,12 +100,15 @@ impl Cluster {
     }
 
     pub(super) fn plan(&mut self, operation: Operation) -> Vec<Command> {
+        let planned = self.measure_planning(|image| operation.plan(image, &Default::default()));
+        planned.expect("the operation is possible").commands
+    }
+
+    pub(super) fn measure_planning<T>(&mut self, plan: impl FnOnce(&Image) -> T) -> T {
         let started = (self.clock)();
-        let planned = operation
-            .plan(&self.image, &Default::default())
-            .expect("the operation is possible");
+        let planned = plan(&self.image);
         self.cost.planning += (self.clock)() - started;
-        planned.commands
+        planned
     }
 
     pub(super) fn operate(&mut self, operation: Operation) {

@@ -6,6 +6,7 @@
 
 mod cluster;
 mod cost;
+mod loads;
 mod node;
 mod replicas;
 
@@ -14,7 +15,10 @@ use std::time::Duration;
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::{Command, CreateTopic, Image, TopicConfig};
 use headwater_core::names::TopicName;
-use headwater_core::placement::Operation;
+use headwater_core::placement::{
+    BalancePolicy, Balancer, BalancerConfig, Loads, Operation, rebalance_by_load,
+};
+use headwater_log::Now;
 use uuid::Uuid;
 
 use self::cluster::Cluster;
@@ -76,6 +80,25 @@ pub fn run(size: Size, clock: CpuClock, mut report: impl FnMut(&'static str, Cos
 
     cluster.plan(Operation::Rebalance);
     report("plan a rebalance", cluster.finish_phase());
+
+    let (reports, policy) = (
+        loads::skewed_reports(&cluster.image()),
+        BalancePolicy::default(),
+    );
+    let now = Now {
+        monotonic_ms: 0,
+        wall_ms: 0,
+    };
+    cluster.measure_planning(|image| {
+        let loads = Loads::new(image, &reports, now).expect("all brokers have reported");
+        let planned = rebalance_by_load(image, &loads, &policy).expect("the plan is valid");
+        assert!(!planned.commands.is_empty());
+    });
+    report("plan it by skewed loads", cluster.finish_phase());
+
+    let mut balancer = Balancer::new(BalancerConfig::default());
+    cluster.measure_planning(|image| balancer.tick(image, &reports, &policy, now));
+    report("a tick of the balancer", cluster.finish_phase());
 }
 
 fn create_topics(cluster: &mut Cluster, size: Size) {

@@ -1,5 +1,6 @@
 //! Shows the plan of an operation, and starts it if it is still the plan that was shown.
 
+use headwater_broker_service::facade::{RebalanceCost, StartedOperation};
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::ids::{BrokerId, TopicId};
@@ -8,7 +9,7 @@ use headwater_core::placement::{Operation, Plan, PlannedMove};
 use maud::{Markup, html};
 
 use crate::call::{Call, PAGE_ROWS, Reply, redirect};
-use crate::format::{broker_ids, count, quote};
+use crate::format::{age, broker_ids, count, quote, size};
 use crate::layout::{Page, empty, figure, input, problem, qualified, table};
 
 const FIELDS: [&str; 5] = ["operation", "broker", "topic", "partition", "to"];
@@ -52,7 +53,7 @@ fn parse(call: &Call) -> Result<Request, BrokerError> {
         "rebalance" => Ok(Request {
             operation: Operation::Rebalance,
             title: "Rebalance".to_owned(),
-            effect: "Replicas and leaders are spread evenly.",
+            effect: "Replicas are balanced by disk use, and leaders by traffic.",
             command: "headwater cluster rebalance".to_owned(),
         }),
         "move" => parse_move(call),
@@ -91,8 +92,20 @@ fn parse_move(call: &Call) -> Result<Request, BrokerError> {
 }
 
 /// The metadata revision would not do, because every upload to the tier changes it.
-fn digest(plan: &Plan) -> String {
-    headwater_tls::fingerprint(format!("{plan:?}").as_bytes())
+fn digest(call: &Call, started: &StartedOperation) -> String {
+    let text = match &started.cost {
+        None => format!("{:?}", started.plan),
+        // Sizes and traffic never stand still, so such a plan would differ each time. Its
+        // confirmation is valid as long as the brokers and the placement are the same.
+        Some(cost) => {
+            let image = call.broker().image();
+            let brokers = Vec::from_iter(cost.brokers.iter().map(|it| it.broker));
+            let partitions = image.all_partitions();
+            let placement = Vec::from_iter(partitions.map(|(_, it)| it.final_replicas()));
+            format!("{brokers:?} {placement:?}")
+        }
+    };
+    headwater_tls::fingerprint(text.as_bytes())
 }
 
 pub(crate) async fn show(call: &Call) -> Reply {
@@ -114,10 +127,11 @@ pub(crate) async fn show(call: &Call) -> Reply {
         @if call.get("done") == "changed" { p .notice .warning role="alert" { "The cluster has changed, so nothing was started. This is the new plan." } }
         @match &plan {
             Err(error) => (problem(error)),
-            Ok(plan) => {
-                (describe(call, plan))
+            Ok(started) => {
+                @if let Some(cost) = &started.cost { (describe_cost(cost)) }
+                (describe(call, &started.plan))
                 @if call.may_change(Action::Alter, Resource::Cluster) {
-                    form .buttons method="post" action=(call.link("/plan", &FIELDS, &[("plan", &digest(plan))])) {
+                    form .buttons method="post" action=(call.link("/plan", &FIELDS, &[("plan", &digest(call, started))])) {
                         button .primary .danger[call.get("operation") == "decommission"] { "Start" }
                         a .button href="/brokers" { "Cancel" }
                     }
@@ -161,6 +175,25 @@ fn describe(call: &Call, plan: &Plan) -> Markup {
     }
 }
 
+fn describe_cost(cost: &RebalanceCost) -> Markup {
+    let percent = |bytes: u64, of: u64| format!("{:.0}%", bytes as f64 * 100.0 / of.max(1) as f64);
+    let rate = |bytes: u64| format!("{}/s", size(bytes));
+    let rows = html! { @for it in &cost.brokers { tr {
+        td .number { (it.broker.0) }
+        td { (change(size(it.before.disk_bytes), size(it.after.disk_bytes))) }
+        td { (change(percent(it.before.disk_bytes, it.capacity_bytes), percent(it.after.disk_bytes, it.capacity_bytes))) }
+        td { (change(rate(it.before.leader_bytes_per_second), rate(it.after.leader_bytes_per_second))) }
+    } } };
+    html! {
+        dl .figures {
+            (figure("Bytes to copy", size(cost.bytes_to_copy)))
+            (figure("Time at the rate limit", age(cost.estimated_ms.next_multiple_of(1_000))))
+        }
+        (table("Load", &[">Broker", "On disk", "Use", "Traffic as leader"], rows))
+        p .muted { "Start plans again with the latest sizes and traffic, so the moves may differ." }
+    }
+}
+
 fn change(before: String, after: String) -> Markup {
     html! { @if before == after { span .muted { (before) } } @else { (before) " → " b { (after) } } }
 }
@@ -169,6 +202,7 @@ pub(crate) async fn start(call: &Call) -> Reply {
     let (broker, operation) = (call.broker(), parse(call)?.operation);
     broker.catch_up().await;
     if digest(
+        call,
         &broker
             .start_operation(&call.principal, operation.clone(), true)
             .await?,

@@ -79,7 +79,7 @@ findings! {
         "bring back the brokers that are down; if none is, check the disks and the network between leader and followers";
     BrokerFenced "BROKER_FENCED" Warning,
         "A broker has missed its heartbeats. It leads no partitions.",
-        "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`, which on Kubernetes the operator does itself";
+        "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`. On Kubernetes, see the Cluster's Ready condition instead";
     BrokerImpaired "BROKER_IMPAIRED" Warning,
         "A broker is live but cannot accept writes. Other brokers lead its partitions where \
          possible.",
@@ -98,6 +98,10 @@ findings! {
         "Topics have one replica in a cluster of several brokers. They are unavailable while that \
          broker is down, and lose records with its disk.",
         "unless that is intended, raise their replication factor with `headwater topic edit`";
+    DiskImbalance "DISK_IMBALANCE" Warning,
+        "A broker's disk is at least half full, and its use exceeds the mean by twice `balance.threshold_percent`. \
+         Automatic balancing is off or paused, moves are unfinished, or no move helps.",
+        "run `headwater cluster rebalance`, or turn on balance.automatic. If no move helps, grow the broker's volume or shorten retention";
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced can no longer be read.",
         "check the disk and bring all replicas in sync, which repairs it. If the tier has the \

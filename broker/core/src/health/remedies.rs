@@ -38,7 +38,10 @@ pub(super) fn for_fenced_broker(image: &Image, broker: BrokerId) -> String {
         return format!("{start}; it has the last copy of some partitions, see NO_LEADER");
     }
     let replace = replace_broker(image, broker, false);
-    format!("{start}; only if its disk is lost, {replace}. On Kubernetes the operator does that")
+    format!(
+        "{start}; only if its disk is lost, {replace}. On Kubernetes, see the Cluster's Ready \
+         condition instead"
+    )
 }
 
 /// Returns the remedy for a leader that waits for the `awaited` brokers. Each of them needs its own

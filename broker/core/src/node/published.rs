@@ -48,6 +48,8 @@ pub struct PublishedState {
     pub is_recovering: bool,
     /// Bytes on disk.
     pub size_bytes: u64,
+    /// Bytes appended since the log was opened, as leader or follower.
+    pub appended_bytes: u64,
     /// Segments on disk.
     pub segment_count: usize,
     /// All records below this offset are in sealed segments.
@@ -103,6 +105,7 @@ impl PublishedState {
             unverified: replica.unverified_leader(),
             is_recovering: replica.is_recovering(),
             size_bytes: log.size_bytes(),
+            appended_bytes: log.appended_bytes(),
             segment_count: log.segment_count(),
             sealed_end: log.sealed_end(),
             compaction: replica.compaction_status(),

@@ -2,14 +2,16 @@
 //!
 //! An [`Operation`] is an administrator's request. Planning it yields the commands that carry it
 //! out, and a [`Plan`] of the resulting moves. Decisions are made on a `Layout`: the placement once
-//! all moves are complete.
+//! all moves are complete. [`rebalance_by_load`] and the [`Balancer`] also weigh disk use and traffic.
 //!
 //! The topic commands themselves place new partitions and handle changes of the replication factor.
 
+mod balance;
 mod copies;
 mod leaders;
 mod operation;
 mod plan;
+mod repair;
 mod replicas;
 #[cfg(test)]
 mod tests;
@@ -18,9 +20,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::PartitionKey;
 
+pub use self::balance::{
+    BalancePolicy, Balancer, BalancerConfig, BalancerStatus, BrokerCost, Cost, DiskUse, Imbalance,
+    LoadReport, LoadReports, Loads, Obstacle, Pause, ReplicaLoad, UnknownLoad, Usage,
+    rebalance_by_load,
+};
 pub use self::copies::{Copies, LogCopy};
 pub use self::operation::{LastCopies, Operation, PlannedOperation, default_replacement};
 pub use self::plan::{Placement, Plan, PlannedMove};
+pub use self::repair::RepairProgress;
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::{AdminState, Image, Partition, Racks, ReplicaMove};
 

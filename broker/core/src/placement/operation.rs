@@ -35,8 +35,11 @@ pub enum Operation {
         new: Option<BrokerId>,
         last_copies: LastCopies,
     },
+    /// Moves the replicas of these fenced brokers to live ones, where possible. The brokers stay
+    /// members, and keep the last copies of partitions.
+    Repair(Vec<BrokerId>),
     /// Adds the replicas that a restore or a recovery has left out, and spreads replicas and leaders
-    /// evenly.
+    /// by count. [`super::rebalance_by_load`] replaces it once all brokers can report their load.
     Rebalance,
     /// Transfers leadership to preferred replicas that are in sync. No records move.
     ElectPreferredLeaders,
@@ -72,8 +75,8 @@ pub struct PlannedOperation {
 }
 
 /// A scratch copy of the image, with the commands applied to it so far.
-struct Draft {
-    image: Image,
+pub(super) struct Draft {
+    pub(super) image: Image,
     commands: Vec<Command>,
 }
 
@@ -99,10 +102,7 @@ impl Operation {
     /// # Errors
     /// Fails if the operation is not possible.
     pub fn plan(self, image: &Image, copies: &Copies) -> Result<PlannedOperation, Rejected> {
-        let mut draft = Draft {
-            image: image.clone(),
-            commands: Vec::new(),
-        };
+        let mut draft = Draft::new(image);
         match self {
             Operation::Drain(broker) => draft.drain(broker)?,
             Operation::Undrain(broker) => draft.undrain(broker)?,
@@ -113,6 +113,7 @@ impl Operation {
                 new,
                 last_copies,
             } => draft.replace(old, new, last_copies, copies)?,
+            Operation::Repair(brokers) => draft.repair(&brokers)?,
             Operation::Rebalance => {
                 draft.add_missing_replicas(image)?;
                 let mut layout = Layout::from_image(&draft.image);
@@ -134,14 +135,25 @@ impl Operation {
                 draft.elect_unclean(partition, broker, copies)?;
             }
         }
-        Ok(PlannedOperation {
-            plan: Plan::between(image, &draft.image),
-            commands: draft.commands,
-        })
+        Ok(draft.finish(image))
     }
 }
 
 impl Draft {
+    pub(super) fn new(image: &Image) -> Draft {
+        Draft {
+            image: image.clone(),
+            commands: Vec::new(),
+        }
+    }
+
+    pub(super) fn finish(self, original: &Image) -> PlannedOperation {
+        PlannedOperation {
+            plan: Plan::between(original, &self.image),
+            commands: self.commands,
+        }
+    }
+
     fn apply(&mut self, command: Command) -> Result<(), Rejected> {
         if self.image.apply(&command)? != Applied::NoChange {
             self.commands.push(command);
@@ -161,7 +173,7 @@ impl Draft {
     }
 
     /// Adds the moves needed to reach the layout.
-    fn apply_layout(&mut self, layout: &Layout) -> Result<(), Rejected> {
+    pub(super) fn apply_layout(&mut self, layout: &Layout) -> Result<(), Rejected> {
         self.apply_moves(layout.moves(&self.image))
     }
 
@@ -173,7 +185,7 @@ impl Draft {
         Ok(())
     }
 
-    fn add_missing_replicas(&mut self, image: &Image) -> Result<(), Rejected> {
+    pub(super) fn add_missing_replicas(&mut self, image: &Image) -> Result<(), Rejected> {
         for topic in image.topics_missing_replicas() {
             self.apply(Command::UpdateTopic(UpdateTopic {
                 id: topic.id,
@@ -272,6 +284,17 @@ impl Draft {
             }
         }
         Ok(())
+    }
+
+    fn repair(&mut self, brokers: &[BrokerId]) -> Result<(), Rejected> {
+        for &broker in brokers {
+            if !self.broker(broker)?.fenced {
+                let allowed = "it is live, so its replicas need no repair";
+                return Err(invalid("broker_ids", broker, allowed));
+            }
+        }
+        let fenced = brokers.iter().copied().collect();
+        self.apply_moves(super::repair::moves(&self.image, &fenced))
     }
 
     fn elect_unclean(

@@ -56,7 +56,7 @@ impl Plan {
 }
 
 impl Placement {
-    fn from_partition(partition: &Partition) -> Placement {
+    pub(super) fn from_partition(partition: &Partition) -> Placement {
         let replicas = partition.final_replicas().to_vec();
         Placement {
             leader: if partition.moving_to.is_empty() {

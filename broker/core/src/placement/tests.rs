@@ -1,6 +1,7 @@
 //! Balancing and evacuating layouts, and the resulting moves.
 
 mod operations;
+mod repair;
 
 use std::collections::BTreeMap;
 

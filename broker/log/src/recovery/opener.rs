@@ -197,6 +197,7 @@ impl LogOpener {
             synced_end: end,
             synced_position: synced_at,
             end,
+            appended_bytes: 0,
             epochs: Arc::new(parts.epochs),
             epochs_version: 0,
             writable_epoch: None,

@@ -510,6 +510,24 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         help: "Maximum rate at which this broker sends existing records to the new replicas of moves.",
     },
     Key {
+        name: "balance.automatic",
+        default: "false",
+        form: Some(Form::Switch),
+        help: "Keep balancing replicas by disk use and leaders by traffic. The quorum's leader does it, so give all brokers the same balance.* settings.",
+    },
+    Key {
+        name: "balance.threshold_percent",
+        default: "10",
+        form: Some(Form::Count(2, 100)),
+        help: "Allowed difference between a broker's disk use or traffic and the mean, in percent of the mean.",
+    },
+    Key {
+        name: "balance.delay",
+        default: "5m",
+        form: Some(Form::Time(SECOND, 24 * HOUR)),
+        help: "Time for which an imbalance must last in a healthy cluster before automatic balancing starts.",
+    },
+    Key {
         name: "produce.validate_batches",
         default: "true",
         form: Some(Form::Switch),

@@ -16,8 +16,9 @@ use super::origin::Origin;
 use super::print::describe;
 use super::raw::{Layers, RawConfig};
 use super::settings::{
-    DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, MappedAddress,
-    MappedListen, OptionalListen, Security, Settings, Storage, Tier, TopicDefaults, Web,
+    Balance, DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging,
+    MappedAddress, MappedListen, OptionalListen, Security, Settings, Storage, Tier, TopicDefaults,
+    Web,
 };
 use super::value;
 use crate::runtime::auth::AuditLog;
@@ -140,6 +141,11 @@ impl Settings {
             validate_batches: reader.number::<i64>("produce.validate_batches")? == 1,
             reclaim_leadership: reader.number::<i64>("replication.reclaim_leadership")? == 1,
             move_bytes_per_second: reader.number("replication.move_bytes_per_second")?,
+            balance: Balance {
+                automatic: reader.number::<i64>("balance.automatic")? == 1,
+                threshold_percent: reader.number("balance.threshold_percent")?,
+                delay: reader.time("balance.delay")?,
+            },
             memory,
             descriptors,
             limits,

@@ -63,6 +63,7 @@ pub struct Settings {
     pub reclaim_leadership: bool,
     /// Rate limit for sending existing records to new replicas during a reassignment.
     pub move_bytes_per_second: u64,
+    pub balance: Balance,
     /// Whether the records of produced batches are checked.
     pub validate_batches: bool,
     /// Limits on client requests.
@@ -75,6 +76,17 @@ pub struct Settings {
     /// The settings in text form, as clients may see them. The other fields were parsed from these
     /// values.
     pub described: Vec<DescribedSetting>,
+}
+
+/// Balancing of replicas by disk use, and of leaders by traffic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Balance {
+    /// Whether this broker starts moves by itself while it leads the quorum.
+    pub automatic: bool,
+    /// The allowed difference from the mean, relative to the mean.
+    pub threshold_percent: u32,
+    /// Time for which an imbalance must last before automatic moves start.
+    pub delay: Duration,
 }
 
 /// A setting as clients may see it, without credentials.

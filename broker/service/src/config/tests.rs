@@ -531,6 +531,7 @@ fn every_key_changes_the_settings() {
         ("topics.retention_bytes", "3GiB"),
         ("topics.tiering", "false"),
         ("replication.reclaim_leadership", "false"),
+        ("balance.automatic", "true"),
         ("produce.validate_batches", "false"),
         ("topics.local_retention_bytes", "3GiB"),
         ("tier.url", "fs:"),

@@ -373,13 +373,15 @@ impl Broker {
         if let (Some((_, from)), Err(_)) = (&entry, &fetched.result) {
             fetched.next_offset = *from;
         }
-        if let Some((FetchEntry { partition, .. }, _)) = &entry
-            && partition.is_follower_read()
-        {
+        if let Some((FetchEntry { partition, .. }, _)) = &entry {
             let bytes = fetched.bytes() as u64;
-            self.metrics.follower_fetched_bytes.inc_by(bytes);
-            let defer = |error| self.defer_to_leader(partition, error);
-            fetched.result = fetched.result.map_err(defer);
+            if partition.is_follower_read() {
+                self.metrics.follower_fetched_bytes.inc_by(bytes);
+                let defer = |error| self.defer_to_leader(partition, error);
+                fetched.result = fetched.result.map_err(defer);
+            } else {
+                partition.handle.count_fetched(bytes);
+            }
         }
         if let Some((FetchEntry { partition, .. }, _)) = entry
             && let Err(BrokerError::LogRead {

@@ -111,6 +111,7 @@ impl Broker {
         findings.extend(health::loss_finding(&self.image(), format_timestamp));
         findings.extend(health::mirror_findings(&self.image(), format_timestamp));
         findings.extend(self.cleanup_finding());
+        findings.extend(self.shared.imbalance.lock().clone());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.groups.findings());
         findings.extend(self.mirror_findings());

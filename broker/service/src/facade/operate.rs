@@ -6,11 +6,19 @@ use std::sync::Arc;
 use headwater_boxed::boxed;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Command, Image};
-use headwater_core::placement::{Operation, Plan};
+use headwater_core::placement::{Cost, Loads, Operation, Plan};
 
-use super::{Broker, blocking};
+use super::load::LOAD_LEVEL;
+use super::{Broker, RebalanceCost, blocking};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
+
+/// The effect of an operation.
+pub struct StartedOperation {
+    pub plan: Plan,
+    /// Set for a rebalance that is based on the brokers' loads.
+    pub cost: Option<RebalanceCost>,
+}
 
 impl Broker {
     /// Starts an operation, which then continues in the background, and returns its plan. With
@@ -21,7 +29,7 @@ impl Broker {
         principal: &Principal,
         operation: Operation,
         validate_only: bool,
-    ) -> Result<Plan, BrokerError> {
+    ) -> Result<StartedOperation, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
         if !validate_only {
             // A plan omits changes that are already in effect, so it must not be based on a stale
@@ -33,11 +41,27 @@ impl Broker {
         // replaced, so a replacement does not require a shared tier.
         let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
         let description = format!("{operation:?}");
-        let unclean = operation.unclean_partitions(&image);
-        let copies = self.live_copies(&image, &unclean).await?;
-        // A rebalance of a large cluster takes seconds to plan.
-        let (planned, image) = blocking(move || (operation.plan(&image, &copies), image)).await;
-        let planned = planned?;
+        let is_by_load =
+            operation == Operation::Rebalance && image.supports_feature_level(LOAD_LEVEL);
+        // Nobody reviews the plan of a repair, so it must not fill a disk.
+        let is_space_checked =
+            matches!(operation, Operation::Repair(_)) && image.supports_feature_level(LOAD_LEVEL);
+        let (planned, cost, image) = if is_by_load {
+            let (planned, cost, image) = self.plan_rebalance().await?;
+            (planned, Some(cost), image)
+        } else {
+            let unclean = operation.unclean_partitions(&image);
+            let copies = self.live_copies(&image, &unclean).await?;
+            // A rebalance of a large cluster takes seconds to plan.
+            let (planned, image) = blocking(move || (operation.plan(&image, &copies), image)).await;
+            (planned?, None, image)
+        };
+        if is_space_checked {
+            let reports = self.collect_load().await.reports;
+            let loads = Loads::new(&image, &reports, self.now())
+                .map_err(|unknown| BrokerError::LoadUnknown(unknown.to_string()))?;
+            Cost::of(&planned.plan, &image, &loads).check_disk_space()?;
+        }
         let copied = planned.plan.moves.iter().filter(|replica_move| {
             requires_shared_tier
                 && replica_move
@@ -58,7 +82,8 @@ impl Broker {
             }
             self.audit_change(principal, &description);
         }
-        Ok(planned.plan)
+        let plan = planned.plan;
+        Ok(StartedOperation { plan, cost })
     }
 
     /// Raises the feature level, and returns the image from before. With `validate_only`, nothing is

@@ -9,7 +9,7 @@ use headwater_proto::internal::v1::ZoneTraffic;
 use parking_lot::Mutex;
 
 use super::Broker;
-use crate::peer::traffic_service::LocalTraffic;
+use crate::peer::traffic_service::{BrokerLoad, LocalTraffic};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::metrics::{CAUSE_LABELS, ZoneBytes};
@@ -50,6 +50,7 @@ impl Broker {
             let zones = zone_totals.since(&zones_before);
             zones_before = zone_totals;
             high_watermarks = self.sample_growth(&high_watermarks);
+            self.sample_leader_traffic();
             let mut samples = self.shared.traffic.0.lock();
             if samples.len() == SAMPLES_MAX {
                 samples.pop_front();
@@ -76,6 +77,10 @@ impl Broker {
 }
 
 impl LocalTraffic for Broker {
+    fn load(&self) -> Result<BrokerLoad, &'static str> {
+        self.measure_load()
+    }
+
     fn zone_traffic(&self) -> Vec<ZoneTraffic> {
         let samples = self.shared.traffic.0.lock();
         let sum = |(cause, label): (usize, &str)| {

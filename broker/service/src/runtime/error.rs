@@ -192,6 +192,8 @@ pub enum BrokerError {
     /// match the copy, or this cluster cannot serve a request now.
     #[error("{0}")]
     MirrorUnavailable(String),
+    #[error("a rebalance cannot be planned, because {0}")]
+    LoadUnknown(String),
     /// No majority of the quorum can be reached.
     #[error("the metadata quorum has no leader")]
     NoQuorum,
@@ -388,6 +390,7 @@ impl BrokerError {
             BrokerError::TierNotConfigured => Reason::TierNotConfigured,
             BrokerError::Metadata(rejected) => rejected.reason(),
             BrokerError::MirrorUnavailable(_) => Reason::MirrorUnavailable,
+            BrokerError::LoadUnknown(_) => Reason::LoadUnknown,
             BrokerError::NoQuorum => Reason::QuorumLost,
             BrokerError::CommandOutcomeUnknown => Reason::ChangeUnknown,
             BrokerError::NotCoordinator { .. } => Reason::NotCoordinator,

@@ -479,6 +479,16 @@ pub const LIST_REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum size of one broker's part of a report. The tier status of a partition takes less than 1
 /// KiB.
 pub const REPORT_BYTES_MAX: usize = 32 << 20;
+/// Bounds of the time between two checks of the balancer, which is a tenth of `balance.delay`. Each
+/// check collects the size of every replica.
+pub const BALANCE_INTERVAL_MIN: Duration = Duration::from_millis(500);
+pub const BALANCE_INTERVAL_MAX: Duration = Duration::from_secs(30);
+/// The upper bound while the balancer's moves run, so that its next round starts soon after them.
+pub const BALANCE_INTERVAL_MOVING: Duration = Duration::from_secs(3);
+/// Time for which a rebalance collects the loads again. A broker reports a new replica only once it
+/// has applied the metadata change.
+pub const LOAD_WAIT: Duration = Duration::from_secs(3);
+pub const LOAD_RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Maximum size of a request to `MirrorService`. It allows a thousand of the longest topic names in
 /// each list. The limit is low because a list of empty patterns takes twelve times as much memory

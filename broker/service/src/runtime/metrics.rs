@@ -3,6 +3,7 @@
 //! [`Metrics`] is a bundle of cheap handles that share their values when cloned. It registers with
 //! a registry that is passed in, so that two brokers in one process do not share metrics.
 
+mod balancer;
 mod cluster;
 mod compaction;
 mod cross_zone;
@@ -29,6 +30,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Metric, Registry, Unit};
 
+pub use balancer::BalancerMetrics;
 use cluster::ClusterMetrics;
 pub use compaction::{CompactionMetrics, LocationMetrics};
 pub use cross_zone::CrossZoneMetrics;
@@ -75,6 +77,7 @@ pub struct Metrics {
     sync_seconds: Histogram,
     sync_partitions: Histogram,
     recovery: RecoveryMetrics,
+    pub balancer: BalancerMetrics,
     pub scrub: ScrubMetrics,
     pub transfers: TransferMetrics,
     pub compaction: CompactionMetrics,
@@ -202,6 +205,7 @@ impl Metrics {
                 Histogram::new(exponential_buckets(1.0, 2.0, 12)),
             ),
             recovery: RecoveryMetrics::register(registrar),
+            balancer: BalancerMetrics::register(registrar),
             scrub: ScrubMetrics::register(registrar),
 transfers: TransferMetrics::register(registrar),
             compaction: CompactionMetrics::register(registrar),

@@ -412,6 +412,7 @@ impl LogsOpen {
         process.spawn_until_stop(maintenance);
         process.spawn_until_stop(broker.clone().enforce_storage_quotas());
         process.spawn_until_stop(broker.clone().run_mirrors());
+        process.spawn_until_stop(broker.clone().run_balancer());
         process.spawn_until_stop(relieve_pressure(
             settings.memory.limit.bytes,
             open.clone(),

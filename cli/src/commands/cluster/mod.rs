@@ -26,7 +26,7 @@ pub(crate) enum Command {
     Query(Query),
     /// List each partition's leader, replicas and reassignment
     Partitions(partitions::ListArgs),
-    /// Spread replicas and leaders evenly across brokers
+    /// Balance replicas by disk use and leaders by traffic
     Rebalance(crate::commands::operation::OperationArgs),
     /// Reassign one partition to other brokers
     Move(partitions::MoveArgs),
@@ -257,11 +257,15 @@ impl Printable for BrokerList {
                 broker.replicas.to_string(),
                 broker.version.clone(),
                 broker.node_name.as_deref().unwrap_or("-").to_owned(),
+                match broker.rack.as_str() {
+                    "" => "-".to_owned(),
+                    rack => rack.to_owned(),
+                },
             ]
         };
-        // The name is last, because scripts may select the older columns by position.
+        // New columns go last, because scripts may select the older ones by position.
         let header = [
-            "id", "address", "state", "leads", "holds", "version", "name",
+            "id", "address", "state", "leads", "holds", "version", "name", "rack",
         ];
         columns(&header, &[0, 3, 4], self.brokers.iter().map(row))
     }
@@ -271,5 +275,24 @@ impl Printable for BrokerList {
             .iter()
             .map(|broker| broker.broker_id.to_string())
             .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rack_is_the_last_column_of_a_broker() {
+        let in_rack = |rack: &str| {
+            BrokerView::from(Broker {
+                rack: rack.to_owned(),
+                ..Broker::default()
+            })
+        };
+        let brokers = vec![in_rack("zone-a"), in_rack("")];
+        let table = BrokerList { brokers }.table();
+        let last = table.lines().filter_map(|line| line.rsplit(' ').next());
+        assert_eq!(last.collect::<Vec<_>>(), ["RACK", "zone-a", "-"]);
     }
 }

@@ -124,7 +124,15 @@ pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
 
 pub(super) async fn rebalance(args: OperationArgs, session: &Session) -> Outcome {
     let (admin, _) = session.admin("rebalance the partitions").await?;
-    let rebalance = async |dry_run| admin.rebalance_partitions(dry_run).await;
+    let rebalance = async |dry_run| {
+        let rebalance = admin.rebalance(dry_run).await?;
+        if dry_run && rebalance.cost.is_none() {
+            session.ui.note(
+                "this plan ignores sizes and traffic, because the cluster is below feature level 14; see `headwater cluster upgrade`",
+            );
+        }
+        Ok(rebalance)
+    };
     let connection = (session, &admin);
     run_operation(
         "rebalance the partitions",

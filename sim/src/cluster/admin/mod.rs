@@ -22,7 +22,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 pub(super) use self::commands::CommandKind;
-use self::operations::OperationKind;
+pub(super) use self::operations::OperationKind;
 pub(super) use self::remedies::reduce_to_one_replica;
 pub(super) use self::security::check_security;
 use super::machine::MachineId;
@@ -52,6 +52,8 @@ impl Action {
         let commands = CommandKind::value_variants().iter().copied();
         let commands = commands.filter(|it| !it.is_internal()).map(Action::Command);
         let operations = OperationKind::value_variants().iter().copied();
+        // The balancer's scenarios add repairs. A longer list here would alter the run of every seed.
+        let operations = operations.filter(|it| *it != OperationKind::Repair);
         commands
             .chain(operations.map(Action::Operation))
             .chain([

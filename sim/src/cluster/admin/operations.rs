@@ -17,6 +17,7 @@ pub(in crate::cluster) enum OperationKind {
     Decommission,
     ScaleIn,
     Replace,
+    Repair,
     Rebalance,
     ElectPreferredLeaders,
     Move,
@@ -31,6 +32,7 @@ impl OperationKind {
             Operation::Decommission(_) => OperationKind::Decommission,
             Operation::ScaleIn(_) => OperationKind::ScaleIn,
             Operation::Replace { .. } => OperationKind::Replace,
+            Operation::Repair(_) => OperationKind::Repair,
             Operation::Rebalance => OperationKind::Rebalance,
             Operation::ElectPreferredLeaders => OperationKind::ElectPreferredLeaders,
             Operation::Move(_) => OperationKind::Move,
@@ -45,6 +47,7 @@ impl OperationKind {
             OperationKind::Decommission => "operations: decommission",
             OperationKind::ScaleIn => "operations: scale in",
             OperationKind::Replace => "operations: replace",
+            OperationKind::Repair => "operations: repair",
             OperationKind::Rebalance => "operations: rebalance",
             OperationKind::ElectPreferredLeaders => "operations: elect preferred leaders",
             OperationKind::Move => "operations: move",
@@ -80,6 +83,10 @@ impl Simulation {
                     new: default_replacement(&image, old).or(Some(any)),
                     last_copies: *self.rng.choose(&[LastCopies::Reject, LastCopies::Keep]),
                 }
+            }
+            OperationKind::Repair => {
+                let fenced = image.brokers().filter(|it| it.fenced);
+                Operation::Repair(fenced.map(|it| it.id).collect())
             }
             OperationKind::Rebalance => Operation::Rebalance,
             OperationKind::ElectPreferredLeaders => Operation::ElectPreferredLeaders,

@@ -31,6 +31,8 @@ pub enum Profile {
     Descriptors,
     /// Wall clocks that are wrong by hours or by 400 days, across restarts. Some seeds have a tier.
     Clocks,
+    /// The balancer evens out skewed loads. Some seeds have a tier, racks, transactions or repairs.
+    Balance,
     /// A tier, compaction, transactions, queues and racks at once. Some seeds also have disasters or a mirror.
     Mixed,
 }
@@ -51,7 +53,8 @@ impl Profile {
     pub(in crate::cluster) fn has_tier(self, seed: u64) -> bool {
         match self {
             Profile::Replication => false,
-            Profile::Clocks
+            Profile::Balance
+            | Profile::Clocks
             | Profile::Compaction
             | Profile::Descriptors
             | Profile::Losses

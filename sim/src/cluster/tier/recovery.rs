@@ -18,8 +18,10 @@ use super::store::flip_bit;
 use crate::cluster::simulation::Simulation;
 
 /// A collection is aborted if it takes a grace period to read its pages. Simulated pages are tiny,
-/// and the drivers' clocks are fast.
-const COLLECTED_PAGES_MAX: usize = 100;
+/// and the drivers' clocks are fast. The shortest grace period is 3.3 s of the simulation, and counts
+/// from the broker's confirmed metadata, which is up to 2.6 s old on a quorum follower. A page takes
+/// about 8 ms of the rest.
+const COLLECTED_PAGES_MAX: usize = 75;
 
 impl Simulation {
     /// Checks that no running broker has given up the tier. The cluster has no copy, so none has a

@@ -116,7 +116,7 @@ fn a_brokers_name_works_in_place_of_its_id() {
     let list = sh.out("headwater broker list");
     assert!(list.lines().nth(2).unwrap().contains("drained"), "{list}");
     assert!(
-        list.lines().nth(2).unwrap().ends_with(" broker-2"),
+        list.lines().nth(2).unwrap().contains(" broker-2 "),
         "{list}"
     );
     sh.says(

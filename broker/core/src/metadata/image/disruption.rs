@@ -22,6 +22,15 @@ impl Image {
             && self.partition_at_risk(|_| true).is_none()
     }
 
+    /// Whether a broker holds the token and would be granted it again. An ISR that shrinks does not
+    /// revoke the token, so holding it does not imply this.
+    pub fn may_token_holder_stop(&self) -> bool {
+        self.disruption_token.is_some_and(|token| {
+            self.disruption_blocker(token.broker, token.expire_time_ms)
+                .is_none()
+        })
+    }
+
     pub(super) fn take_disruption_token(
         &mut self,
         broker: BrokerId,

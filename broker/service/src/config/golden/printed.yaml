@@ -95,6 +95,10 @@ mirror:
 replication:
   reclaim_leadership: true  # default
   move_bytes_per_second: 100MiB  # default
+balance:
+  automatic: false  # default
+  threshold_percent: 10  # default
+  delay: 5m  # default
 produce:
   validate_batches: true  # default
 limits:

@@ -22,6 +22,8 @@ pub struct PartitionHandle {
     mailbox: ShardMailbox,
     /// The monotonic time until which this replica counts as a follower with consumers.
     follower_readers_until_ms: AtomicU64,
+    /// The bytes that clients have read from this replica as the leader.
+    fetched_bytes: AtomicU64,
 }
 
 impl PartitionHandle {
@@ -32,12 +34,21 @@ impl PartitionHandle {
             publisher: Arc::new(Publisher::new(key)),
             mailbox,
             follower_readers_until_ms: AtomicU64::new(0),
+            fetched_bytes: AtomicU64::new(0),
         })
     }
 
     /// Returns the published state, or `None` while the partition is not open.
     pub fn published(&self) -> Option<Arc<PublishedState>> {
         self.publisher.published()
+    }
+
+    pub fn count_fetched(&self, bytes: u64) {
+        self.fetched_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    pub fn fetched_bytes(&self) -> u64 {
+        self.fetched_bytes.load(Ordering::Relaxed)
     }
 
     /// Records that a consumer reads from this replica as a follower.

@@ -1,6 +1,6 @@
 //! Brokers and their volumes.
 
-use headwater_crds::{BrokerStatus, Cluster};
+use headwater_crds::{BrokerStatus, Cluster, NodeState};
 use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use serde::Serialize;
@@ -16,8 +16,15 @@ pub(super) struct BrokerView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) broker_id: Option<i32>,
     pub(super) restarts: i32,
+    /// The pod's node. If it has none, the node on which the broker last ran.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) node: Option<String>,
+    /// The state of that node according to the operator. `None` if its status is stale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) node_state: Option<NodeState>,
+    /// The operator's cause and remedy. `None` if its status is stale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) problem: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) version: Option<String>,
     /// Messages from Kubernetes about a pod that is not ready or has restarted.
@@ -52,7 +59,7 @@ pub(super) fn belongs_to<K: kube::Resource>(object: &K, cluster: &Cluster) -> bo
 }
 
 /// Returns one view per pod, plus one for each broker in the status that has no pod.
-pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
+pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod], is_stale: bool) -> Vec<BrokerView> {
     let broker_statuses: Vec<&BrokerStatus> = cluster
         .status
         .iter()
@@ -68,7 +75,7 @@ pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
         .iter()
         .map(|pod| view(pod, status_of(&pod.name_any())))
         .collect();
-    for broker in broker_statuses {
+    for broker in &broker_statuses {
         if !views.iter().any(|view| view.pod == broker.pod) {
             views.push(BrokerView {
                 pod: broker.pod.clone(),
@@ -77,10 +84,23 @@ pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
                 broker_id: broker.broker_id,
                 restarts: 0,
                 node: None,
+                node_state: None,
+                problem: None,
                 version: broker.version.clone(),
                 remarks: Vec::new(),
                 resource: None,
             });
+        }
+    }
+    for view in &mut views {
+        let Some(broker) = status_of(&view.pod) else {
+            continue;
+        };
+        view.node = view.node.take().or_else(|| broker.node.clone());
+        // The status describes another node until the operator has seen the pod move.
+        if !is_stale && view.node == broker.node {
+            view.node_state = broker.node_state;
+            view.problem.clone_from(&broker.problem);
         }
     }
     views.sort_by(|a, b| (a.pod.len(), &a.pod).cmp(&(b.pod.len(), &b.pod)));
@@ -99,6 +119,8 @@ fn view(pod: &Pod, broker: Option<&BrokerStatus>) -> BrokerView {
             .map(|container| container.restart_count)
             .sum(),
         node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()),
+        node_state: None,
+        problem: None,
         version: broker.and_then(|broker| broker.version.clone()),
         remarks: remarks(pod, &containers),
         resource: Some(pod.clone()),

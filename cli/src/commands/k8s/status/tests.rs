@@ -148,6 +148,26 @@ fn every_broker_has_a_row_even_without_a_pod() {
 }
 
 #[test]
+fn a_pending_broker_shows_its_last_node_and_its_problem_unless_the_status_is_stale() {
+    let mut snapshot = healthy_snapshot();
+    snapshot.pods[0].spec = None;
+    snapshot.clusters[0].status.as_mut().unwrap().brokers = vec![parse(
+        json!({"pod": "demo-0", "node": "node-a", "nodeState": "Cordoned", "problem": "uncordon it"}),
+    )];
+    let text = view(&snapshot).table();
+    assert!(
+        text.contains("node-a (Cordoned)\n  demo-0: uncordon it"),
+        "{text}"
+    );
+    snapshot.operators = Some(Vec::new());
+    let text = view(&snapshot).table();
+    assert!(
+        text.contains("node-a\n") && !text.contains("uncordon"),
+        "{text}"
+    );
+}
+
+#[test]
 fn problems_are_shown_with_reasons_and_fail_the_command() {
     let mut snapshot = healthy_snapshot();
     let not_ready = conditions(false, true, "ImagePullFailed", "pull access denied");

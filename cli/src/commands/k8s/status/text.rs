@@ -1,5 +1,7 @@
 //! Text output of `headwater k8s status`.
 
+use headwater_crds::NodeState;
+
 use super::pods::{BrokerView, ClaimView};
 use super::view::{ClusterView, MirrorView, Readiness, StatusView, TopicView};
 use super::warnings::WarningView;
@@ -73,7 +75,10 @@ fn mirror_line(mirror: &MirrorView) -> String {
 impl ClusterView {
     fn text(&self, paint: Paint) -> String {
         let mut parts = vec![self.heading(paint), indent(&self.summary())];
-        parts.push(indent(&brokers_table(&self.brokers)));
+        parts.push(indent(&brokers_table(
+            &self.brokers,
+            &self.readiness.message,
+        )));
         if !self.claims.is_empty() {
             parts.push(indent(&claims_table(&self.claims)));
         }
@@ -173,7 +178,8 @@ fn state_phrase(readiness: &Readiness) -> String {
     }
 }
 
-fn brokers_table(brokers: &[BrokerView]) -> String {
+/// Leaves out a problem that the Cluster's `message` already has.
+fn brokers_table(brokers: &[BrokerView], message: &str) -> String {
     if brokers.is_empty() {
         return "there is no broker pod".to_owned();
     }
@@ -187,13 +193,17 @@ fn brokers_table(brokers: &[BrokerView]) -> String {
                 .unwrap_or_default(),
             broker.restarts.to_string(),
             broker.version.clone().unwrap_or_default(),
-            broker.node.clone().unwrap_or_default(),
+            match (broker.node.clone().unwrap_or_default(), broker.node_state) {
+                (node, None | Some(NodeState::Ready)) => node,
+                (node, Some(state)) => format!("{node} ({})", <&str>::from(state)),
+            },
         ]
     };
     let header = ["pod", "state", "broker", "restarts", "version", "node"];
     let mut text = columns(&header, &[2, 3], brokers.iter().map(row));
     for broker in brokers {
-        for remark in &broker.remarks {
+        let problem = broker.problem.iter().filter(|it| !message.contains(*it));
+        for remark in problem.chain(&broker.remarks) {
             text.push_str(&format!("\n{}: {}", broker.pod, one_line(remark)));
         }
     }

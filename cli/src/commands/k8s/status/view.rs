@@ -295,7 +295,7 @@ impl ClusterView {
             cluster_id: status.cluster_id,
             replicas: cluster.replicas(),
             storage_size: spec.storage.size.to_string(),
-            brokers: brokers(cluster, &pods),
+            brokers: brokers(cluster, &pods, stale_cause.is_some()),
             claims,
             topics,
             users: users.collect(),

@@ -2413,7 +2413,9 @@ func (x *RebalancePartitionsRequest) GetValidateOnly() bool {
 type RebalancePartitionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The resulting reassignments and leader changes.
-	Plan          *Plan `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
+	Plan *Plan `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
+	// Unset below feature level 14.
+	Cost          *PlanCost `protobuf:"bytes,2,opt,name=cost,proto3" json:"cost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2455,6 +2457,170 @@ func (x *RebalancePartitionsResponse) GetPlan() *Plan {
 	return nil
 }
 
+func (x *RebalancePartitionsResponse) GetCost() *PlanCost {
+	if x != nil {
+		return x.Cost
+	}
+	return nil
+}
+
+// The work that a plan causes, and its effect on each broker. It is based on the current sizes and
+// traffic of the partitions.
+type PlanCost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The bytes that the new replicas must copy.
+	BytesToCopy int64 `protobuf:"varint,1,opt,name=bytes_to_copy,json=bytesToCopy,proto3" json:"bytes_to_copy,omitempty"`
+	// The time that the busiest sender needs at its `replication.move_bytes_per_second`, in
+	// milliseconds. A slower disk or network takes longer.
+	EstimatedMs int64 `protobuf:"varint,2,opt,name=estimated_ms,json=estimatedMs,proto3" json:"estimated_ms,omitempty"`
+	// The live brokers, ordered by id.
+	Brokers       []*BrokerLoadChange `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanCost) Reset() {
+	*x = PlanCost{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanCost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanCost) ProtoMessage() {}
+
+func (x *PlanCost) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanCost.ProtoReflect.Descriptor instead.
+func (*PlanCost) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *PlanCost) GetBytesToCopy() int64 {
+	if x != nil {
+		return x.BytesToCopy
+	}
+	return 0
+}
+
+func (x *PlanCost) GetEstimatedMs() int64 {
+	if x != nil {
+		return x.EstimatedMs
+	}
+	return 0
+}
+
+func (x *PlanCost) GetBrokers() []*BrokerLoadChange {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+// The load of a broker before and after a plan.
+type BrokerLoadChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The broker id.
+	BrokerId int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	// The size of its replicas plus the free space above `disk_guard.low_water_bytes`.
+	CapacityBytes int64 `protobuf:"varint,2,opt,name=capacity_bytes,json=capacityBytes,proto3" json:"capacity_bytes,omitempty"`
+	// The size of its replicas, without the segments that are only in the tier.
+	DiskBytesBefore int64 `protobuf:"varint,3,opt,name=disk_bytes_before,json=diskBytesBefore,proto3" json:"disk_bytes_before,omitempty"`
+	// That size once all moves are complete.
+	DiskBytesAfter int64 `protobuf:"varint,4,opt,name=disk_bytes_after,json=diskBytesAfter,proto3" json:"disk_bytes_after,omitempty"`
+	// The bytes per second that clients write to and read from the partitions that it leads.
+	LeaderBytesPerSecondBefore int64 `protobuf:"varint,5,opt,name=leader_bytes_per_second_before,json=leaderBytesPerSecondBefore,proto3" json:"leader_bytes_per_second_before,omitempty"`
+	// That traffic once all moves are complete.
+	LeaderBytesPerSecondAfter int64 `protobuf:"varint,6,opt,name=leader_bytes_per_second_after,json=leaderBytesPerSecondAfter,proto3" json:"leader_bytes_per_second_after,omitempty"`
+	unknownFields             protoimpl.UnknownFields
+	sizeCache                 protoimpl.SizeCache
+}
+
+func (x *BrokerLoadChange) Reset() {
+	*x = BrokerLoadChange{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokerLoadChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokerLoadChange) ProtoMessage() {}
+
+func (x *BrokerLoadChange) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokerLoadChange.ProtoReflect.Descriptor instead.
+func (*BrokerLoadChange) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *BrokerLoadChange) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *BrokerLoadChange) GetCapacityBytes() int64 {
+	if x != nil {
+		return x.CapacityBytes
+	}
+	return 0
+}
+
+func (x *BrokerLoadChange) GetDiskBytesBefore() int64 {
+	if x != nil {
+		return x.DiskBytesBefore
+	}
+	return 0
+}
+
+func (x *BrokerLoadChange) GetDiskBytesAfter() int64 {
+	if x != nil {
+		return x.DiskBytesAfter
+	}
+	return 0
+}
+
+func (x *BrokerLoadChange) GetLeaderBytesPerSecondBefore() int64 {
+	if x != nil {
+		return x.LeaderBytesPerSecondBefore
+	}
+	return 0
+}
+
+func (x *BrokerLoadChange) GetLeaderBytesPerSecondAfter() int64 {
+	if x != nil {
+		return x.LeaderBytesPerSecondAfter
+	}
+	return 0
+}
+
 // Request for `MovePartition`.
 type MovePartitionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2473,7 +2639,7 @@ type MovePartitionRequest struct {
 
 func (x *MovePartitionRequest) Reset() {
 	*x = MovePartitionRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2651,7 @@ func (x *MovePartitionRequest) String() string {
 func (*MovePartitionRequest) ProtoMessage() {}
 
 func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2664,7 @@ func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionRequest.ProtoReflect.Descriptor instead.
 func (*MovePartitionRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MovePartitionRequest) GetTopic() string {
@@ -2540,7 +2706,7 @@ type MovePartitionResponse struct {
 
 func (x *MovePartitionResponse) Reset() {
 	*x = MovePartitionResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2718,7 @@ func (x *MovePartitionResponse) String() string {
 func (*MovePartitionResponse) ProtoMessage() {}
 
 func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2731,7 @@ func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionResponse.ProtoReflect.Descriptor instead.
 func (*MovePartitionResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MovePartitionResponse) GetPlan() *Plan {
@@ -2594,7 +2760,7 @@ type ElectLeaderRequest struct {
 
 func (x *ElectLeaderRequest) Reset() {
 	*x = ElectLeaderRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +2772,7 @@ func (x *ElectLeaderRequest) String() string {
 func (*ElectLeaderRequest) ProtoMessage() {}
 
 func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +2785,7 @@ func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderRequest.ProtoReflect.Descriptor instead.
 func (*ElectLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ElectLeaderRequest) GetTopic() string {
@@ -2668,7 +2834,7 @@ type ElectLeaderResponse struct {
 
 func (x *ElectLeaderResponse) Reset() {
 	*x = ElectLeaderResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2846,7 @@ func (x *ElectLeaderResponse) String() string {
 func (*ElectLeaderResponse) ProtoMessage() {}
 
 func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2859,7 @@ func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderResponse.ProtoReflect.Descriptor instead.
 func (*ElectLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ElectLeaderResponse) GetPlan() *Plan {
@@ -2714,7 +2880,7 @@ type ResumeCleanupRequest struct {
 
 func (x *ResumeCleanupRequest) Reset() {
 	*x = ResumeCleanupRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2892,7 @@ func (x *ResumeCleanupRequest) String() string {
 func (*ResumeCleanupRequest) ProtoMessage() {}
 
 func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2905,7 @@ func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ResumeCleanupRequest) GetValidateOnly() bool {
@@ -2760,7 +2926,7 @@ type ResumeCleanupResponse struct {
 
 func (x *ResumeCleanupResponse) Reset() {
 	*x = ResumeCleanupResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2938,7 @@ func (x *ResumeCleanupResponse) String() string {
 func (*ResumeCleanupResponse) ProtoMessage() {}
 
 func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2951,7 @@ func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupResponse.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ResumeCleanupResponse) GetWasPaused() bool {
@@ -2818,7 +2984,7 @@ type ClearFindingsRequest struct {
 
 func (x *ClearFindingsRequest) Reset() {
 	*x = ClearFindingsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2830,7 +2996,7 @@ func (x *ClearFindingsRequest) String() string {
 func (*ClearFindingsRequest) ProtoMessage() {}
 
 func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2843,7 +3009,7 @@ func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearFindingsRequest.ProtoReflect.Descriptor instead.
 func (*ClearFindingsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ClearFindingsRequest) GetRevision() int64 {
@@ -2900,7 +3066,7 @@ type ClearFindingsResponse struct {
 
 func (x *ClearFindingsResponse) Reset() {
 	*x = ClearFindingsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +3078,7 @@ func (x *ClearFindingsResponse) String() string {
 func (*ClearFindingsResponse) ProtoMessage() {}
 
 func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +3091,7 @@ func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearFindingsResponse.ProtoReflect.Descriptor instead.
 func (*ClearFindingsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ClearFindingsResponse) GetFindings() []*RecordedFinding {
@@ -2991,7 +3157,7 @@ type RecordedFinding struct {
 
 func (x *RecordedFinding) Reset() {
 	*x = RecordedFinding{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3003,7 +3169,7 @@ func (x *RecordedFinding) String() string {
 func (*RecordedFinding) ProtoMessage() {}
 
 func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3016,7 +3182,7 @@ func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedFinding.ProtoReflect.Descriptor instead.
 func (*RecordedFinding) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RecordedFinding) GetReason() string {
@@ -3096,7 +3262,7 @@ type UpgradeClusterRequest struct {
 
 func (x *UpgradeClusterRequest) Reset() {
 	*x = UpgradeClusterRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3108,7 +3274,7 @@ func (x *UpgradeClusterRequest) String() string {
 func (*UpgradeClusterRequest) ProtoMessage() {}
 
 func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3121,7 +3287,7 @@ func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *UpgradeClusterRequest) GetFeatureLevel() int32 {
@@ -3149,7 +3315,7 @@ type UpgradeClusterResponse struct {
 
 func (x *UpgradeClusterResponse) Reset() {
 	*x = UpgradeClusterResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3327,7 @@ func (x *UpgradeClusterResponse) String() string {
 func (*UpgradeClusterResponse) ProtoMessage() {}
 
 func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3340,7 @@ func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterResponse.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *UpgradeClusterResponse) GetPlan() *UpgradePlan {
@@ -3201,7 +3367,7 @@ type UpgradePlan struct {
 
 func (x *UpgradePlan) Reset() {
 	*x = UpgradePlan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3379,7 @@ func (x *UpgradePlan) String() string {
 func (*UpgradePlan) ProtoMessage() {}
 
 func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3392,7 @@ func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradePlan.ProtoReflect.Descriptor instead.
 func (*UpgradePlan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *UpgradePlan) GetCurrentLevel() int32 {
@@ -3274,7 +3440,7 @@ type OutdatedBroker struct {
 
 func (x *OutdatedBroker) Reset() {
 	*x = OutdatedBroker{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3286,7 +3452,7 @@ func (x *OutdatedBroker) String() string {
 func (*OutdatedBroker) ProtoMessage() {}
 
 func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3299,7 +3465,7 @@ func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutdatedBroker.ProtoReflect.Descriptor instead.
 func (*OutdatedBroker) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *OutdatedBroker) GetBrokerId() int32 {
@@ -3341,7 +3507,7 @@ type GetOverviewRequest struct {
 
 func (x *GetOverviewRequest) Reset() {
 	*x = GetOverviewRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3353,7 +3519,7 @@ func (x *GetOverviewRequest) String() string {
 func (*GetOverviewRequest) ProtoMessage() {}
 
 func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3366,7 +3532,7 @@ func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewRequest.ProtoReflect.Descriptor instead.
 func (*GetOverviewRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetOverviewRequest) GetSamplesMax() int32 {
@@ -3395,7 +3561,7 @@ type GetOverviewResponse struct {
 
 func (x *GetOverviewResponse) Reset() {
 	*x = GetOverviewResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3573,7 @@ func (x *GetOverviewResponse) String() string {
 func (*GetOverviewResponse) ProtoMessage() {}
 
 func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3586,7 @@ func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewResponse.ProtoReflect.Descriptor instead.
 func (*GetOverviewResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GetOverviewResponse) GetSummary() string {
@@ -3477,7 +3643,7 @@ type BrokerActivity struct {
 
 func (x *BrokerActivity) Reset() {
 	*x = BrokerActivity{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3655,7 @@ func (x *BrokerActivity) String() string {
 func (*BrokerActivity) ProtoMessage() {}
 
 func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3668,7 @@ func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerActivity.ProtoReflect.Descriptor instead.
 func (*BrokerActivity) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BrokerActivity) GetBrokerId() int32 {
@@ -3559,7 +3725,7 @@ type TrafficSample struct {
 
 func (x *TrafficSample) Reset() {
 	*x = TrafficSample{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3571,7 +3737,7 @@ func (x *TrafficSample) String() string {
 func (*TrafficSample) ProtoMessage() {}
 
 func (x *TrafficSample) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3584,7 +3750,7 @@ func (x *TrafficSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrafficSample.ProtoReflect.Descriptor instead.
 func (*TrafficSample) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{51}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TrafficSample) GetEndTimeMs() int64 {
@@ -3795,9 +3961,21 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\x04plan\x18\x01 \x01(\v2\x12.headwater.v1.PlanR\x04plan\x12%\n" +
 	"\x0ereplacement_id\x18\x02 \x01(\x05R\rreplacementId\"A\n" +
 	"\x1aRebalancePartitionsRequest\x12#\n" +
-	"\rvalidate_only\x18\x01 \x01(\bR\fvalidateOnly\"E\n" +
+	"\rvalidate_only\x18\x01 \x01(\bR\fvalidateOnly\"q\n" +
 	"\x1bRebalancePartitionsResponse\x12&\n" +
-	"\x04plan\x18\x01 \x01(\v2\x12.headwater.v1.PlanR\x04plan\"\x8b\x01\n" +
+	"\x04plan\x18\x01 \x01(\v2\x12.headwater.v1.PlanR\x04plan\x12*\n" +
+	"\x04cost\x18\x02 \x01(\v2\x16.headwater.v1.PlanCostR\x04cost\"\x8b\x01\n" +
+	"\bPlanCost\x12\"\n" +
+	"\rbytes_to_copy\x18\x01 \x01(\x03R\vbytesToCopy\x12!\n" +
+	"\festimated_ms\x18\x02 \x01(\x03R\vestimatedMs\x128\n" +
+	"\abrokers\x18\x03 \x03(\v2\x1e.headwater.v1.BrokerLoadChangeR\abrokers\"\xb2\x02\n" +
+	"\x10BrokerLoadChange\x12\x1b\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12%\n" +
+	"\x0ecapacity_bytes\x18\x02 \x01(\x03R\rcapacityBytes\x12*\n" +
+	"\x11disk_bytes_before\x18\x03 \x01(\x03R\x0fdiskBytesBefore\x12(\n" +
+	"\x10disk_bytes_after\x18\x04 \x01(\x03R\x0ediskBytesAfter\x12B\n" +
+	"\x1eleader_bytes_per_second_before\x18\x05 \x01(\x03R\x1aleaderBytesPerSecondBefore\x12@\n" +
+	"\x1dleader_bytes_per_second_after\x18\x06 \x01(\x03R\x19leaderBytesPerSecondAfter\"\x8b\x01\n" +
 	"\x14MovePartitionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1a\n" +
@@ -3933,7 +4111,7 @@ func file_headwater_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(BrokerState)(0),                    // 0: headwater.v1.BrokerState
 	(BrokerDuty)(0),                     // 1: headwater.v1.BrokerDuty
@@ -3973,24 +4151,26 @@ var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(*ReplaceBrokerResponse)(nil),       // 35: headwater.v1.ReplaceBrokerResponse
 	(*RebalancePartitionsRequest)(nil),  // 36: headwater.v1.RebalancePartitionsRequest
 	(*RebalancePartitionsResponse)(nil), // 37: headwater.v1.RebalancePartitionsResponse
-	(*MovePartitionRequest)(nil),        // 38: headwater.v1.MovePartitionRequest
-	(*MovePartitionResponse)(nil),       // 39: headwater.v1.MovePartitionResponse
-	(*ElectLeaderRequest)(nil),          // 40: headwater.v1.ElectLeaderRequest
-	(*ElectLeaderResponse)(nil),         // 41: headwater.v1.ElectLeaderResponse
-	(*ResumeCleanupRequest)(nil),        // 42: headwater.v1.ResumeCleanupRequest
-	(*ResumeCleanupResponse)(nil),       // 43: headwater.v1.ResumeCleanupResponse
-	(*ClearFindingsRequest)(nil),        // 44: headwater.v1.ClearFindingsRequest
-	(*ClearFindingsResponse)(nil),       // 45: headwater.v1.ClearFindingsResponse
-	(*RecordedFinding)(nil),             // 46: headwater.v1.RecordedFinding
-	(*UpgradeClusterRequest)(nil),       // 47: headwater.v1.UpgradeClusterRequest
-	(*UpgradeClusterResponse)(nil),      // 48: headwater.v1.UpgradeClusterResponse
-	(*UpgradePlan)(nil),                 // 49: headwater.v1.UpgradePlan
-	(*OutdatedBroker)(nil),              // 50: headwater.v1.OutdatedBroker
-	(*GetOverviewRequest)(nil),          // 51: headwater.v1.GetOverviewRequest
-	(*GetOverviewResponse)(nil),         // 52: headwater.v1.GetOverviewResponse
-	(*BrokerActivity)(nil),              // 53: headwater.v1.BrokerActivity
-	(*TrafficSample)(nil),               // 54: headwater.v1.TrafficSample
-	(*UnansweredBroker)(nil),            // 55: headwater.v1.UnansweredBroker
+	(*PlanCost)(nil),                    // 38: headwater.v1.PlanCost
+	(*BrokerLoadChange)(nil),            // 39: headwater.v1.BrokerLoadChange
+	(*MovePartitionRequest)(nil),        // 40: headwater.v1.MovePartitionRequest
+	(*MovePartitionResponse)(nil),       // 41: headwater.v1.MovePartitionResponse
+	(*ElectLeaderRequest)(nil),          // 42: headwater.v1.ElectLeaderRequest
+	(*ElectLeaderResponse)(nil),         // 43: headwater.v1.ElectLeaderResponse
+	(*ResumeCleanupRequest)(nil),        // 44: headwater.v1.ResumeCleanupRequest
+	(*ResumeCleanupResponse)(nil),       // 45: headwater.v1.ResumeCleanupResponse
+	(*ClearFindingsRequest)(nil),        // 46: headwater.v1.ClearFindingsRequest
+	(*ClearFindingsResponse)(nil),       // 47: headwater.v1.ClearFindingsResponse
+	(*RecordedFinding)(nil),             // 48: headwater.v1.RecordedFinding
+	(*UpgradeClusterRequest)(nil),       // 49: headwater.v1.UpgradeClusterRequest
+	(*UpgradeClusterResponse)(nil),      // 50: headwater.v1.UpgradeClusterResponse
+	(*UpgradePlan)(nil),                 // 51: headwater.v1.UpgradePlan
+	(*OutdatedBroker)(nil),              // 52: headwater.v1.OutdatedBroker
+	(*GetOverviewRequest)(nil),          // 53: headwater.v1.GetOverviewRequest
+	(*GetOverviewResponse)(nil),         // 54: headwater.v1.GetOverviewResponse
+	(*BrokerActivity)(nil),              // 55: headwater.v1.BrokerActivity
+	(*TrafficSample)(nil),               // 56: headwater.v1.TrafficSample
+	(*UnansweredBroker)(nil),            // 57: headwater.v1.UnansweredBroker
 }
 var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	8,  // 0: headwater.v1.ListBrokersResponse.brokers:type_name -> headwater.v1.Broker
@@ -3998,7 +4178,7 @@ var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 2: headwater.v1.Broker.state:type_name -> headwater.v1.BrokerState
 	1,  // 3: headwater.v1.Broker.duty:type_name -> headwater.v1.BrokerDuty
 	11, // 4: headwater.v1.GetBrokerSettingsResponse.settings:type_name -> headwater.v1.BrokerSetting
-	55, // 5: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	57, // 5: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	17, // 6: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
 	14, // 7: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
 	17, // 8: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
@@ -4006,66 +4186,68 @@ var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	18, // 10: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
 	19, // 11: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
 	22, // 12: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
-	55, // 13: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	57, // 13: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	2,  // 14: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
 	25, // 15: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
-	55, // 16: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	57, // 16: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	27, // 17: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
 	26, // 18: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
 	26, // 19: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
 	26, // 20: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
 	26, // 21: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
 	26, // 22: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
-	26, // 23: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
-	26, // 24: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
-	46, // 25: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
-	49, // 26: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
-	50, // 27: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
-	2,  // 28: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
-	21, // 29: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
-	53, // 30: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
-	54, // 31: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
-	3,  // 32: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
-	5,  // 33: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
-	9,  // 34: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
-	12, // 35: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
-	15, // 36: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
-	20, // 37: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
-	51, // 38: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
-	23, // 39: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
-	28, // 40: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
-	30, // 41: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
-	32, // 42: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
-	34, // 43: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
-	36, // 44: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
-	38, // 45: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
-	40, // 46: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
-	47, // 47: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
-	42, // 48: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
-	44, // 49: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
-	4,  // 50: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
-	6,  // 51: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
-	10, // 52: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
-	13, // 53: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
-	16, // 54: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
-	21, // 55: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
-	52, // 56: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
-	24, // 57: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
-	29, // 58: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
-	31, // 59: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
-	33, // 60: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
-	35, // 61: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
-	37, // 62: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
-	39, // 63: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
-	41, // 64: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
-	48, // 65: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
-	43, // 66: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
-	45, // 67: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
-	50, // [50:68] is the sub-list for method output_type
-	32, // [32:50] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	38, // 23: headwater.v1.RebalancePartitionsResponse.cost:type_name -> headwater.v1.PlanCost
+	39, // 24: headwater.v1.PlanCost.brokers:type_name -> headwater.v1.BrokerLoadChange
+	26, // 25: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
+	26, // 26: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
+	48, // 27: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
+	51, // 28: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
+	52, // 29: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
+	2,  // 30: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
+	21, // 31: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
+	55, // 32: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
+	56, // 33: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
+	3,  // 34: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
+	5,  // 35: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
+	9,  // 36: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
+	12, // 37: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
+	15, // 38: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
+	20, // 39: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
+	53, // 40: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
+	23, // 41: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
+	28, // 42: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
+	30, // 43: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
+	32, // 44: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
+	34, // 45: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
+	36, // 46: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
+	40, // 47: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
+	42, // 48: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
+	49, // 49: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
+	44, // 50: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
+	46, // 51: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
+	4,  // 52: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
+	6,  // 53: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
+	10, // 54: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
+	13, // 55: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
+	16, // 56: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
+	21, // 57: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
+	54, // 58: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
+	24, // 59: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
+	29, // 60: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
+	31, // 61: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
+	33, // 62: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
+	35, // 63: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
+	37, // 64: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
+	41, // 65: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
+	43, // 66: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
+	50, // 67: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
+	45, // 68: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
+	47, // 69: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
+	52, // [52:70] is the sub-list for method output_type
+	34, // [34:52] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_cluster_service_proto_init() }
@@ -4079,14 +4261,14 @@ func file_headwater_v1_cluster_service_proto_init() {
 	file_headwater_v1_cluster_service_proto_msgTypes[8].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[21].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[22].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[43].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[45].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_cluster_service_proto_rawDesc), len(file_headwater_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   52,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -77,7 +77,8 @@ type ClusterServiceClient interface {
 	// Reassigns the replicas of a broker that lost its disk to a replacement, then removes the old
 	// broker from the cluster permanently.
 	ReplaceBroker(ctx context.Context, in *ReplaceBrokerRequest, opts ...grpc.CallOption) (*ReplaceBrokerResponse, error)
-	// Balances replicas and leaders across the brokers.
+	// Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+	// counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
 	RebalancePartitions(ctx context.Context, in *RebalancePartitionsRequest, opts ...grpc.CallOption) (*RebalancePartitionsResponse, error)
 	// Reassigns one partition to other brokers, or cancels its reassignment.
 	MovePartition(ctx context.Context, in *MovePartitionRequest, opts ...grpc.CallOption) (*MovePartitionResponse, error)
@@ -330,7 +331,8 @@ type ClusterServiceServer interface {
 	// Reassigns the replicas of a broker that lost its disk to a replacement, then removes the old
 	// broker from the cluster permanently.
 	ReplaceBroker(context.Context, *ReplaceBrokerRequest) (*ReplaceBrokerResponse, error)
-	// Balances replicas and leaders across the brokers.
+	// Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+	// counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
 	RebalancePartitions(context.Context, *RebalancePartitionsRequest) (*RebalancePartitionsResponse, error)
 	// Reassigns one partition to other brokers, or cancels its reassignment.
 	MovePartition(context.Context, *MovePartitionRequest) (*MovePartitionResponse, error)

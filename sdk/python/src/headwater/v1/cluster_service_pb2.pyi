@@ -386,10 +386,38 @@ class RebalancePartitionsRequest(_message.Message):
     def __init__(self, validate_only: bool = ...) -> None: ...
 
 class RebalancePartitionsResponse(_message.Message):
-    __slots__ = ("plan",)
+    __slots__ = ("plan", "cost")
     PLAN_FIELD_NUMBER: _ClassVar[int]
+    COST_FIELD_NUMBER: _ClassVar[int]
     plan: Plan
-    def __init__(self, plan: _Optional[_Union[Plan, _Mapping]] = ...) -> None: ...
+    cost: PlanCost
+    def __init__(self, plan: _Optional[_Union[Plan, _Mapping]] = ..., cost: _Optional[_Union[PlanCost, _Mapping]] = ...) -> None: ...
+
+class PlanCost(_message.Message):
+    __slots__ = ("bytes_to_copy", "estimated_ms", "brokers")
+    BYTES_TO_COPY_FIELD_NUMBER: _ClassVar[int]
+    ESTIMATED_MS_FIELD_NUMBER: _ClassVar[int]
+    BROKERS_FIELD_NUMBER: _ClassVar[int]
+    bytes_to_copy: int
+    estimated_ms: int
+    brokers: _containers.RepeatedCompositeFieldContainer[BrokerLoadChange]
+    def __init__(self, bytes_to_copy: _Optional[int] = ..., estimated_ms: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerLoadChange, _Mapping]]] = ...) -> None: ...
+
+class BrokerLoadChange(_message.Message):
+    __slots__ = ("broker_id", "capacity_bytes", "disk_bytes_before", "disk_bytes_after", "leader_bytes_per_second_before", "leader_bytes_per_second_after")
+    BROKER_ID_FIELD_NUMBER: _ClassVar[int]
+    CAPACITY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_AFTER_FIELD_NUMBER: _ClassVar[int]
+    LEADER_BYTES_PER_SECOND_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    LEADER_BYTES_PER_SECOND_AFTER_FIELD_NUMBER: _ClassVar[int]
+    broker_id: int
+    capacity_bytes: int
+    disk_bytes_before: int
+    disk_bytes_after: int
+    leader_bytes_per_second_before: int
+    leader_bytes_per_second_after: int
+    def __init__(self, broker_id: _Optional[int] = ..., capacity_bytes: _Optional[int] = ..., disk_bytes_before: _Optional[int] = ..., disk_bytes_after: _Optional[int] = ..., leader_bytes_per_second_before: _Optional[int] = ..., leader_bytes_per_second_after: _Optional[int] = ...) -> None: ...
 
 class MovePartitionRequest(_message.Message):
     __slots__ = ("topic", "partition", "replicas", "validate_only")

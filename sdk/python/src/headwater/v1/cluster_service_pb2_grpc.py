@@ -227,7 +227,8 @@ class ClusterServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def RebalancePartitions(self, request, context):
-        """Balances replicas and leaders across the brokers.
+        """Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+        counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

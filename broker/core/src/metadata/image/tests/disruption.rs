@@ -90,6 +90,17 @@ fn a_token_ends_only_by_return_expiry_or_fencing() {
 }
 
 #[test]
+fn a_token_holder_may_not_stop_once_a_partition_needs_it() {
+    let mut image = three_brokers();
+    assert!(!image.may_token_holder_stop());
+    apply_and_round_trip(&mut image, take_token(2, 0));
+    assert!(image.may_token_holder_stop());
+    let without_third = isr_change(&image, 1, &[peer(&image, 2)]);
+    propose_isr(&mut image, 1, without_third).unwrap();
+    assert!(image.disruption_token().is_some() && !image.may_token_holder_stop());
+}
+
+#[test]
 fn a_topic_that_needs_all_of_its_replicas_blocks_no_restart() {
     for replicas in 1..=3 {
         let mut image = cluster(3);

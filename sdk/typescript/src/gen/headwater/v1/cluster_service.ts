@@ -487,7 +487,43 @@ export interface RebalancePartitionsRequest {
 /** Response for `RebalancePartitions`. */
 export interface RebalancePartitionsResponse {
   /** The resulting reassignments and leader changes. */
-  plan: Plan | undefined;
+  plan:
+    | Plan
+    | undefined;
+  /** Unset below feature level 14. */
+  cost: PlanCost | undefined;
+}
+
+/**
+ * The work that a plan causes, and its effect on each broker. It is based on the current sizes and
+ * traffic of the partitions.
+ */
+export interface PlanCost {
+  /** The bytes that the new replicas must copy. */
+  bytesToCopy: bigint;
+  /**
+   * The time that the busiest sender needs at its `replication.move_bytes_per_second`, in
+   * milliseconds. A slower disk or network takes longer.
+   */
+  estimatedMs: bigint;
+  /** The live brokers, ordered by id. */
+  brokers: BrokerLoadChange[];
+}
+
+/** The load of a broker before and after a plan. */
+export interface BrokerLoadChange {
+  /** The broker id. */
+  brokerId: number;
+  /** The size of its replicas plus the free space above `disk_guard.low_water_bytes`. */
+  capacityBytes: bigint;
+  /** The size of its replicas, without the segments that are only in the tier. */
+  diskBytesBefore: bigint;
+  /** That size once all moves are complete. */
+  diskBytesAfter: bigint;
+  /** The bytes per second that clients write to and read from the partitions that it leads. */
+  leaderBytesPerSecondBefore: bigint;
+  /** That traffic once all moves are complete. */
+  leaderBytesPerSecondAfter: bigint;
 }
 
 /** Request for `MovePartition`. */
@@ -3624,13 +3660,16 @@ export const RebalancePartitionsRequest: MessageFns<RebalancePartitionsRequest> 
 };
 
 function createBaseRebalancePartitionsResponse(): RebalancePartitionsResponse {
-  return { plan: undefined };
+  return { plan: undefined, cost: undefined };
 }
 
 export const RebalancePartitionsResponse: MessageFns<RebalancePartitionsResponse> = {
   encode(message: RebalancePartitionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.plan !== undefined) {
       Plan.encode(message.plan, writer.uint32(10).fork()).join();
+    }
+    if (message.cost !== undefined) {
+      PlanCost.encode(message.cost, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -3656,6 +3695,14 @@ export const RebalancePartitionsResponse: MessageFns<RebalancePartitionsResponse
             message.plan = Plan.decode(reader, reader.uint32());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.cost = PlanCost.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3674,6 +3721,249 @@ export const RebalancePartitionsResponse: MessageFns<RebalancePartitionsResponse
   fromPartial(object: DeepPartial<RebalancePartitionsResponse>): RebalancePartitionsResponse {
     const message = createBaseRebalancePartitionsResponse();
     message.plan = (object.plan !== undefined && object.plan !== null) ? Plan.fromPartial(object.plan) : undefined;
+    message.cost = (object.cost !== undefined && object.cost !== null) ? PlanCost.fromPartial(object.cost) : undefined;
+    return message;
+  },
+};
+
+function createBasePlanCost(): PlanCost {
+  return { bytesToCopy: 0n, estimatedMs: 0n, brokers: [] };
+}
+
+export const PlanCost: MessageFns<PlanCost> = {
+  encode(message: PlanCost, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.bytesToCopy !== 0n) {
+      if (BigInt.asIntN(64, message.bytesToCopy) !== message.bytesToCopy) {
+        throw new globalThis.Error("value provided for field message.bytesToCopy of type int64 too large");
+      }
+      writer.uint32(8).int64(message.bytesToCopy);
+    }
+    if (message.estimatedMs !== 0n) {
+      if (BigInt.asIntN(64, message.estimatedMs) !== message.estimatedMs) {
+        throw new globalThis.Error("value provided for field message.estimatedMs of type int64 too large");
+      }
+      writer.uint32(16).int64(message.estimatedMs);
+    }
+    for (const v of message.brokers) {
+      BrokerLoadChange.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlanCost {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlanCost();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.bytesToCopy = reader.int64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.estimatedMs = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.brokers.push(BrokerLoadChange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlanCost>): PlanCost {
+    return PlanCost.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PlanCost>): PlanCost {
+    const message = createBasePlanCost();
+    message.bytesToCopy = (object.bytesToCopy !== undefined && object.bytesToCopy !== null)
+      ? BigInt(object.bytesToCopy)
+      : 0n;
+    message.estimatedMs = (object.estimatedMs !== undefined && object.estimatedMs !== null)
+      ? BigInt(object.estimatedMs)
+      : 0n;
+    message.brokers = object.brokers?.map((e) => BrokerLoadChange.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseBrokerLoadChange(): BrokerLoadChange {
+  return {
+    brokerId: 0,
+    capacityBytes: 0n,
+    diskBytesBefore: 0n,
+    diskBytesAfter: 0n,
+    leaderBytesPerSecondBefore: 0n,
+    leaderBytesPerSecondAfter: 0n,
+  };
+}
+
+export const BrokerLoadChange: MessageFns<BrokerLoadChange> = {
+  encode(message: BrokerLoadChange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.brokerId !== 0) {
+      writer.uint32(8).int32(message.brokerId);
+    }
+    if (message.capacityBytes !== 0n) {
+      if (BigInt.asIntN(64, message.capacityBytes) !== message.capacityBytes) {
+        throw new globalThis.Error("value provided for field message.capacityBytes of type int64 too large");
+      }
+      writer.uint32(16).int64(message.capacityBytes);
+    }
+    if (message.diskBytesBefore !== 0n) {
+      if (BigInt.asIntN(64, message.diskBytesBefore) !== message.diskBytesBefore) {
+        throw new globalThis.Error("value provided for field message.diskBytesBefore of type int64 too large");
+      }
+      writer.uint32(24).int64(message.diskBytesBefore);
+    }
+    if (message.diskBytesAfter !== 0n) {
+      if (BigInt.asIntN(64, message.diskBytesAfter) !== message.diskBytesAfter) {
+        throw new globalThis.Error("value provided for field message.diskBytesAfter of type int64 too large");
+      }
+      writer.uint32(32).int64(message.diskBytesAfter);
+    }
+    if (message.leaderBytesPerSecondBefore !== 0n) {
+      if (BigInt.asIntN(64, message.leaderBytesPerSecondBefore) !== message.leaderBytesPerSecondBefore) {
+        throw new globalThis.Error(
+          "value provided for field message.leaderBytesPerSecondBefore of type int64 too large",
+        );
+      }
+      writer.uint32(40).int64(message.leaderBytesPerSecondBefore);
+    }
+    if (message.leaderBytesPerSecondAfter !== 0n) {
+      if (BigInt.asIntN(64, message.leaderBytesPerSecondAfter) !== message.leaderBytesPerSecondAfter) {
+        throw new globalThis.Error(
+          "value provided for field message.leaderBytesPerSecondAfter of type int64 too large",
+        );
+      }
+      writer.uint32(48).int64(message.leaderBytesPerSecondAfter);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BrokerLoadChange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBrokerLoadChange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.brokerId = reader.int32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.capacityBytes = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.diskBytesBefore = reader.int64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.diskBytesAfter = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.leaderBytesPerSecondBefore = reader.int64() as bigint;
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.leaderBytesPerSecondAfter = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BrokerLoadChange>): BrokerLoadChange {
+    return BrokerLoadChange.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BrokerLoadChange>): BrokerLoadChange {
+    const message = createBaseBrokerLoadChange();
+    message.brokerId = object.brokerId ?? 0;
+    message.capacityBytes = (object.capacityBytes !== undefined && object.capacityBytes !== null)
+      ? BigInt(object.capacityBytes)
+      : 0n;
+    message.diskBytesBefore = (object.diskBytesBefore !== undefined && object.diskBytesBefore !== null)
+      ? BigInt(object.diskBytesBefore)
+      : 0n;
+    message.diskBytesAfter = (object.diskBytesAfter !== undefined && object.diskBytesAfter !== null)
+      ? BigInt(object.diskBytesAfter)
+      : 0n;
+    message.leaderBytesPerSecondBefore =
+      (object.leaderBytesPerSecondBefore !== undefined && object.leaderBytesPerSecondBefore !== null)
+        ? BigInt(object.leaderBytesPerSecondBefore)
+        : 0n;
+    message.leaderBytesPerSecondAfter =
+      (object.leaderBytesPerSecondAfter !== undefined && object.leaderBytesPerSecondAfter !== null)
+        ? BigInt(object.leaderBytesPerSecondAfter)
+        : 0n;
     return message;
   },
 };
@@ -5379,7 +5669,10 @@ export const ClusterServiceService = {
       Buffer.from(ReplaceBrokerResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReplaceBrokerResponse => ReplaceBrokerResponse.decode(value),
   },
-  /** Balances replicas and leaders across the brokers. */
+  /**
+   * Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+   * counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
+   */
   rebalancePartitions: {
     path: "/headwater.v1.ClusterService/RebalancePartitions" as const,
     requestStream: false as const,
@@ -5500,7 +5793,10 @@ export interface ClusterServiceServer extends UntypedServiceImplementation {
    * broker from the cluster permanently.
    */
   replaceBroker: handleUnaryCall<ReplaceBrokerRequest, ReplaceBrokerResponse>;
-  /** Balances replicas and leaders across the brokers. */
+  /**
+   * Balances replicas by disk use and leaders by traffic. Below feature level 14, it balances their
+   * counts. Fails with `LOAD_UNKNOWN` if a live broker does not report its load.
+   */
   rebalancePartitions: handleUnaryCall<RebalancePartitionsRequest, RebalancePartitionsResponse>;
   /** Reassigns one partition to other brokers, or cancels its reassignment. */
   movePartition: handleUnaryCall<MovePartitionRequest, MovePartitionResponse>;
