@@ -66,6 +66,36 @@ spec:
           spec:
             description: The desired state of a cluster.
             properties:
+              balance:
+                description: |-
+                  Balancing of replicas by disk use, and of leaders by traffic. Changing it restarts the
+                  brokers.
+                nullable: true
+                properties:
+                  automatic:
+                    default: false
+                    description: |-
+                      Moves replicas and leaders whenever an imbalance has lasted for five minutes. Otherwise
+                      they are balanced only when the set of brokers changes. Needs feature level 14.
+                    type: boolean
+                  moveBytesPerSecond:
+                    description: |-
+                      Maximum rate at which each broker sends existing records to new replicas, from `64Ki` to
+                      `1Ti`. It limits all moves, including those of scaling and repairs. Defaults to `100Mi`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
+                    x-kubernetes-int-or-string: true
+                  thresholdPercent:
+                    description: |-
+                      Allowed difference between a broker's disk use or traffic and the mean, in percent of the
+                      mean. Defaults to 10.
+                    format: int32
+                    maximum: 100.0
+                    minimum: 2.0
+                    nullable: true
+                    type: integer
+                type: object
               config:
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
@@ -83,6 +113,13 @@ spec:
                 enum:
                 - Retain
                 - Delete
+                type: string
+              disruptionBudget:
+                description: When a broker's pod may be evicted.
+                enum:
+                - OnDrain
+                - Open
+                nullable: true
                 type: string
               external:
                 description: An address for clients outside Kubernetes. Adding it restarts the brokers.
@@ -169,7 +206,8 @@ spec:
               pod:
                 description: |-
                   Additional settings for the broker pods. Changing any of them except
-                  `serviceAccountAnnotations` restarts the brokers.
+                  `serviceAccountAnnotations` restarts the brokers. A broker whose volume no allowed node can
+                  mount moves to a new volume instead, which needs capacity for one more pod meanwhile.
                 nullable: true
                 properties:
                   affinity:
@@ -1410,11 +1448,24 @@ spec:
                       type: object
                     type: array
                 type: object
+              rackLabel:
+                description: |-
+                  The node label whose value is a broker's rack. Replicas are spread over racks, and so are the
+                  pods unless `pod.topologySpreadConstraints` is set. Defaults to `topology.kubernetes.io/zone`.
+                  Changing it moves replicas, and restarts the pods that have the default spread.
+                maxLength: 317
+                minLength: 1
+                nullable: true
+                type: string
+                x-kubernetes-validations:
+                - message: spec.rackLabel must be the key of a node label, such as example.com/rack; its name has at most 63 characters
+                  rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
               replaceAfterSeconds:
                 description: |-
-                  Seconds to wait for a volume that was bound to a deleted node. After that, the claim is
-                  deleted and the broker is replaced, unless it holds the last replica of a partition. A
-                  volume that is bound to a zone is never abandoned. Defaults to 900.
+                  Seconds to wait for a broker that is down. Once it has been fenced for this long, and at
+                  least 30 seconds, its replicas are copied to other brokers and its volume is kept. A volume
+                  that was bound to a deleted Node is given up this long after the deletion, if its data has
+                  enough copies elsewhere. Defaults to 900.
                 format: int64
                 minimum: 0.0
                 nullable: true
@@ -2192,6 +2243,11 @@ spec:
                       description: UID of the PersistentVolumeClaim.
                       nullable: true
                       type: string
+                    fencedSince:
+                      description: Time at which the operator first saw the broker fenced. Unset while the broker is live.
+                      format: date-time
+                      nullable: true
+                      type: string
                     joined:
                       default: false
                       description: |-
@@ -2202,9 +2258,39 @@ spec:
                       description: Name of the node on which the pod last ran.
                       nullable: true
                       type: string
+                    nodeDeletedSince:
+                      description: |-
+                        Time since which the operator has seen that the only Node that could mount the volume is
+                        deleted.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    nodeState:
+                      description: State of a Kubernetes Node.
+                      enum:
+                      - Ready
+                      - Cordoned
+                      - NotReady
+                      - Unreachable
+                      - Deleted
+                      - Unknown
+                      nullable: true
+                      type: string
                     pod:
                       description: Name of the pod.
                       type: string
+                    problem:
+                      description: Cause and remedy, if the broker is not serving. Unset during a normal start or stop.
+                      nullable: true
+                      type: string
+                    removalPlanned:
+                      description: |-
+                        Whether the spec asked for the broker's removal. The operator cancels only such a removal
+                        when the spec needs the broker again.
+                      type: boolean
+                    repairing:
+                      description: Whether the wait for the fenced broker is over, so that its replicas go to other brokers.
+                      type: boolean
                     storageId:
                       description: UUID of the broker's data directory.
                       nullable: true
@@ -2214,7 +2300,9 @@ spec:
                       nullable: true
                       type: string
                     zone:
-                      description: Zone of the node, used as the broker's rack. Unset in a single-broker cluster.
+                      description: |-
+                        The node's value of `spec.rackLabel`, used as the broker's rack. Unset in a single-broker
+                        cluster.
                       nullable: true
                       type: string
                   required:
@@ -2301,7 +2389,7 @@ spec:
                 description: |-
                   Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
                   it was first reported. The operator adds one more finding if a majority of the brokers share
-                  a node or a zone, and one if it keeps unused claims.
+                  a node or a zone, one if nodes lack `spec.rackLabel`, and one if it keeps unused claims.
                 items:
                   description: A health problem reported by a broker.
                   properties:

@@ -42,8 +42,8 @@ userNamespaces: []
 # Rejects new Clusters without spec.security. Running ones are unaffected.
 requireSecurity: false
 
-# Number of operator pods. One is active. A second one shortens failover.
-replicas: 1
+# Number of operator pods. One is active, and another takes over if its node fails.
+replicas: 2
 
 # Log level: error, warn, info, debug or trace, or directives per module.
 logLevel: info
@@ -89,13 +89,13 @@ resources:
 # Node selector of the chart's pods.
 nodeSelector: {}
 
-# Tolerations of the chart's pods.
+# Tolerations of the chart's pods. Unless they cover it, the pods leave a failed node after 10 s.
 tolerations: []
 
-# Affinity of the chart's pods.
+# Affinity of the chart's pods. Empty: the operator's pods prefer separate zones.
 affinity: {}
 
-# Topology spread constraints of the operator's pods.
+# Topology spread constraints of the operator's pods. Empty: they prefer separate nodes.
 topologySpreadConstraints: []
 
 # PriorityClass of all pods of the chart.

@@ -13,6 +13,7 @@ use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::balance::BalanceSpec;
 use crate::limits::{
     BROKERS_MAX, CLIENTS_FROM_MAX, CONFIG_KEYS_MAX, PARTITIONS_MAX, TOPIC_NAMESPACES_MAX,
 };
@@ -94,9 +95,10 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<ImageSpec>,
 
-    /// Seconds to wait for a volume that was bound to a deleted node. After that, the claim is
-    /// deleted and the broker is replaced, unless it holds the last replica of a partition. A
-    /// volume that is bound to a zone is never abandoned. Defaults to 900.
+    /// Seconds to wait for a broker that is down. Once it has been fenced for this long, and at
+    /// least 30 seconds, its replicas are copied to other brokers and its volume is kept. A volume
+    /// that was bound to a deleted Node is given up this long after the deletion, if its data has
+    /// enough copies elsewhere. Defaults to 900.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub replace_after_seconds: Option<i64>,
@@ -106,6 +108,11 @@ pub struct ClusterSpec {
     #[serde(default)]
     pub paused: bool,
 
+    /// When the PodDisruptionBudget of several brokers allows an eviction. Defaults to `OnDrain`.
+    /// Tools that check the budget before they cordon a node, such as node autoscalers, need `Open`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disruption_budget: Option<DisruptionBudget>,
+
     /// Persistent storage of each broker.
     pub storage: StorageSpec,
 
@@ -114,9 +121,18 @@ pub struct ClusterSpec {
     pub resources: Option<ResourcesSpec>,
 
     /// Additional settings for the broker pods. Changing any of them except
-    /// `serviceAccountAnnotations` restarts the brokers.
+    /// `serviceAccountAnnotations` restarts the brokers. A broker whose volume no allowed node can
+    /// mount moves to a new volume instead, which needs capacity for one more pod meanwhile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodSpec>,
+
+    /// The node label whose value is a broker's rack. Replicas are spread over racks, and so are the
+    /// pods unless `pod.topologySpreadConstraints` is set. Defaults to `topology.kubernetes.io/zone`.
+    /// Changing it moves replicas, and restarts the pods that have the default spread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 317))]
+    #[x_kube(validation = Rule::new("self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')").message("spec.rackLabel must be the key of a node label, such as example.com/rack; its name has at most 63 characters"))]
+    pub rack_label: Option<String>,
 
     /// Object storage bucket to which sealed segments are uploaded. If unset, all data stays on the
     /// brokers' disks. Can be added to a running Cluster, but cannot be removed or relocated once a
@@ -149,6 +165,11 @@ pub struct ClusterSpec {
     /// brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic_defaults: Option<TopicDefaults>,
+
+    /// Balancing of replicas by disk use, and of leaders by traffic. Changing it restarts the
+    /// brokers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance: Option<BalanceSpec>,
 
     /// Namespaces whose Topics and Users may refer to this cluster, or `*` for all. Defaults to the
     /// Cluster's namespace. If a namespace is removed from the list, its topics are kept but its
@@ -186,6 +207,12 @@ impl Cluster {
 }
 
 impl ClusterSpec {
+    /// Returns the node label whose value is a broker's rack.
+    pub fn rack_label(&self) -> &str {
+        let label = self.rack_label.as_deref();
+        label.unwrap_or("topology.kubernetes.io/zone")
+    }
+
     /// Returns whether Topics in `namespace` may refer to this cluster, which is in
     /// `cluster_namespace`.
     pub fn allows_topics_from(&self, namespace: &str, cluster_namespace: &str) -> bool {
@@ -196,6 +223,16 @@ impl ClusterSpec {
                 .any(|name| name == "*" || name == namespace),
         }
     }
+}
+
+/// When a broker's pod may be evicted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum DisruptionBudget {
+    /// Only after its node is cordoned, and the operator has found that the broker may stop.
+    OnDrain,
+    /// Whenever any broker may stop. An eviction can then stop writes if it comes within seconds of
+    /// another broker's failure, or after a failure that the operator was not there to see.
+    Open,
 }
 
 /// Container image of the brokers.
@@ -458,7 +495,7 @@ pub struct ClusterStatus {
     pub rejected_generation: Option<i64>,
     /// Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
     /// it was first reported. The operator adds one more finding if a majority of the brokers share
-    /// a node or a zone, and one if it keeps unused claims.
+    /// a node or a zone, one if nodes lack `spec.rackLabel`, and one if it keeps unused claims.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub findings: Vec<Finding>,
@@ -501,6 +538,8 @@ impl Finding {
     pub const MAJORITY_ON_ONE_NODE: &str = "MAJORITY_ON_ONE_NODE";
     /// Reason of the operator's finding that a majority of the brokers share one of several zones.
     pub const MAJORITY_IN_ONE_ZONE: &str = "MAJORITY_IN_ONE_ZONE";
+    /// Reason of the operator's finding that brokers run on nodes without `spec.rackLabel`.
+    pub const RACK_LABEL_MISSING: &str = "RACK_LABEL_MISSING";
     /// The reason of the finding that lists unused volume claims. The operator keeps such a claim
     /// because it cannot prove that deleting it is safe.
     pub const UNUSED_CLAIM: &str = "UNUSED_CLAIM";
@@ -513,7 +552,12 @@ impl Finding {
     /// Returns whether this finding is about pod placement. The operator raises such findings,
     /// because brokers do not know which Kubernetes nodes they run on.
     pub fn is_placement_finding(&self) -> bool {
-        [Finding::MAJORITY_ON_ONE_NODE, Finding::MAJORITY_IN_ONE_ZONE].contains(&&*self.reason)
+        let reasons = [
+            Finding::MAJORITY_ON_ONE_NODE,
+            Finding::MAJORITY_IN_ONE_ZONE,
+            Finding::RACK_LABEL_MISSING,
+        ];
+        reasons.contains(&&*self.reason)
     }
 }
 
@@ -526,6 +570,25 @@ pub enum Severity {
     Critical,
     /// The problem needs attention soon.
     Warning,
+}
+
+/// State of a Kubernetes Node.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr,
+)]
+pub enum NodeState {
+    /// The node runs pods and accepts new ones.
+    Ready,
+    /// The node is ready, but accepts no new pods.
+    Cordoned,
+    /// The kubelet reports a problem.
+    NotReady,
+    /// The kubelet has stopped reporting.
+    Unreachable,
+    /// The Node does not exist.
+    Deleted,
+    /// The operator cannot read the Node.
+    Unknown,
 }
 
 /// Status of one broker. The pod ordinal and the broker ID are unrelated.
@@ -553,10 +616,31 @@ pub struct BrokerStatus {
     /// broker leaves the cluster, the operator deletes its claim only if this is true.
     #[serde(default)]
     pub joined: bool,
+    /// Time at which the operator first saw the broker fenced. Unset while the broker is live.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fenced_since: Option<Time>,
+    /// Whether the wait for the fenced broker is over, so that its replicas go to other brokers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub repairing: bool,
+    /// Time since which the operator has seen that the only Node that could mount the volume is
+    /// deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node_deleted_since: Option<Time>,
+    /// Whether the spec asked for the broker's removal. The operator cancels only such a removal
+    /// when the spec needs the broker again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub removal_planned: bool,
     /// Name of the node on which the pod last ran.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// Zone of the node, used as the broker's rack. Unset in a single-broker cluster.
+    /// State of that node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node_state: Option<NodeState>,
+    /// Cause and remedy, if the broker is not serving. Unset during a normal start or stop.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
+    /// The node's value of `spec.rackLabel`, used as the broker's rack. Unset in a single-broker
+    /// cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub zone: Option<String>,
     /// Version of the running broker.

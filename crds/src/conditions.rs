@@ -83,6 +83,12 @@ pub enum Reason {
     RestoreIgnored,
     /// The brokers are moving to volumes of another StorageClass.
     ChangingStorageClass,
+    /// Brokers are moving to new volumes, because of `spec.pod` or a pod's annotation.
+    Moving,
+    /// A move could not finish, so no broker starts to leave.
+    MoveBlocked,
+    /// A pod must restart, but no node could take it again.
+    RestartBlocked,
     /// The broker version supports only single-broker clusters.
     VersionTooOld,
     /// The claim of a running broker was deleted.

@@ -8,6 +8,7 @@
 
 #![warn(missing_docs)]
 
+mod balance;
 mod cluster;
 mod conditions;
 mod group;
@@ -25,10 +26,11 @@ mod tier;
 mod topic;
 mod user;
 
+pub use balance::BalanceSpec;
 pub use cluster::{
-    BrokerStatus, Cluster, ClusterSpec, ClusterStatus, Finding, ImageSpec, IpFamily,
-    IpFamilyPolicy, PendingUpgrade, PullPolicy, ResourcesSpec, ServiceSpec, ServiceType, Severity,
-    StorageSpec, TopicDefaults,
+    BrokerStatus, Cluster, ClusterSpec, ClusterStatus, DisruptionBudget, Finding, ImageSpec,
+    IpFamily, IpFamilyPolicy, NodeState, PendingUpgrade, PullPolicy, ResourcesSpec, ServiceSpec,
+    ServiceType, Severity, StorageSpec, TopicDefaults,
 };
 pub use conditions::{
     READY, RECONCILING, Readiness, Reason, STALLED, condition, is_ready, ready_reason,
@@ -46,8 +48,8 @@ pub use mirror::{
 pub use mirror_login::{SourceMskIam, SourceOAuth};
 pub use names::{
     CHECK_INTERVAL, CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, INTERNAL_TLS_ANNOTATION,
-    LEASE_SELECTOR, RECOVER_QUORUM_ANNOTATION, TOPIC_FINALIZER, VERSION, admin_account_name,
-    internal_secret_name, token_audience,
+    LEASE_SELECTOR, RECOVER_QUORUM_ANNOTATION, REPLACE_ANNOTATION, TOPIC_FINALIZER, VERSION,
+    admin_account_name, internal_secret_name, token_audience,
 };
 pub use pod::{PodSpec, VolumeSpec};
 pub use quantity::{ConfigText, Quantity};

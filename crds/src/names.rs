@@ -14,6 +14,9 @@ pub const TOPIC_FINALIZER: &str = "headwater.dev/topic";
 /// Annotation of the broker pods of a Cluster with `spec.security`: the value of `internal.tls`.
 pub const INTERNAL_TLS_ANNOTATION: &str = "headwater.dev/internal-tls";
 
+/// Annotation of a broker's pod. `true` moves the broker to a new volume, and `false` cancels that.
+pub const REPLACE_ANNOTATION: &str = "headwater.dev/replace";
+
 /// Annotation of a Cluster that starts the recovery whose `status.recovery.id` it has.
 pub const RECOVER_QUORUM_ANNOTATION: &str = "headwater.dev/recover-quorum";
 

@@ -1,6 +1,5 @@
 # The chart's values for production.yaml. The monitors and alerts need the Prometheus Operator.
 image: {registry: registry.example.com}
-replicas: 2
 requireSecurity: true
 userNamespaces: [shop]
 # The labels must match the podMonitorSelector and ruleSelector of your Prometheus.

@@ -1,6 +1,7 @@
 //! The operator's gRPC client for the brokers' internal listener.
 
 mod channels;
+mod error;
 mod extended_config;
 mod mirrors;
 mod queues;
@@ -12,8 +13,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use futures::{FutureExt as _, StreamExt as _};
-use headwater_crds::Readiness;
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 use headwater_proto::internal::v1 as internal;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use headwater_proto::internal::v1::change_members_request::Change;
@@ -26,17 +26,16 @@ use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::security_service_client::SecurityServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
-use headwater_settings::reason::Reason;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
-use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
 use self::channels::Channels;
 pub use self::channels::Trust;
+pub use self::error::BrokerError;
 pub(crate) use self::mirrors::{MirrorChange, MirrorService};
 pub(crate) use self::queues::QueueService;
 
@@ -69,68 +68,6 @@ impl BrokerEndpoint {
     fn client_address(&self) -> String {
         let (host, _) = self.address.rsplit_once(':').unwrap_or((&self.address, ""));
         format!("{host}:{CLIENT_PORT}")
-    }
-}
-
-/// Error from a call to a broker.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BrokerError {
-    /// The broker did not respond or is temporarily unavailable. Retriable.
-    #[error("the broker is unavailable: {0}")]
-    Unreachable(String),
-    /// The topic has changed since it was read. Retriable after re-reading it.
-    #[error("the topic was modified concurrently: {0}")]
-    Stale(String),
-    /// The broker rejected the request. Not retriable.
-    #[error("{message}")]
-    Rejected {
-        /// The stable reason, such as `INVALID_CONFIG`.
-        reason: String,
-        /// The broker's error message.
-        message: String,
-    },
-}
-
-impl BrokerError {
-    /// Returns the conditions of a resource whose request has failed.
-    pub(crate) fn readiness(&self) -> Readiness {
-        let message = self.to_string();
-        match self {
-            BrokerError::Rejected { .. } => Readiness::Stalled {
-                reason: headwater_crds::Reason::Refused,
-                message,
-            },
-            BrokerError::Unreachable(_) | BrokerError::Stale(_) => Readiness::Reconciling {
-                reason: headwater_crds::Reason::ClusterNotReady,
-                message,
-            },
-        }
-    }
-
-    /// Returns whether this is a rejection with the given reason.
-    pub(crate) fn has_reason(&self, expected: Reason) -> bool {
-        matches!(self, BrokerError::Rejected { reason, .. } if reason == expected.name())
-    }
-}
-
-impl From<Status> for BrokerError {
-    fn from(status: Status) -> BrokerError {
-        let info = status.get_details_error_info();
-        let reason = info.map(|info| info.reason).unwrap_or_default();
-        let message = status.message().to_owned();
-        match status.code() {
-            Code::InvalidArgument
-            | Code::NotFound
-            | Code::AlreadyExists
-            | Code::FailedPrecondition
-            | Code::OutOfRange
-            | Code::ResourceExhausted
-            | Code::PermissionDenied
-            | Code::Unauthenticated
-            | Code::Unimplemented => BrokerError::Rejected { reason, message },
-            Code::Aborted => BrokerError::Stale(message),
-            _ => BrokerError::Unreachable(message),
-        }
     }
 }
 
@@ -290,6 +227,14 @@ pub trait Brokers: Send + Sync + 'static {
         &self,
         endpoint: &BrokerEndpoint,
     ) -> BoxStream<'static, Result<v1::Metadata, BrokerError>>;
+    /// Like `watch_metadata`, for the brokers only. The default implementation reads the topics too.
+    fn watch_brokers(
+        &self,
+        endpoint: &BrokerEndpoint,
+    ) -> BoxStream<'static, Result<Vec<v1::Broker>, BrokerError>> {
+        let metadata = self.watch_metadata(endpoint);
+        metadata.map_ok(|metadata| metadata.brokers).boxed()
+    }
 }
 
 /// The future returned by a call to a broker.
@@ -345,6 +290,30 @@ impl GrpcBrokers {
         let connection = self.connection(endpoint);
         let address = endpoint.address.clone();
         async move { with_deadline(&address, CALL_TIMEOUT, call(connection?)).await }.boxed()
+    }
+
+    fn watch(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topics: Vec<String>,
+    ) -> BoxStream<'static, Result<v1::Metadata, BrokerError>> {
+        let connection = self.connection(endpoint);
+        async move {
+            let client = ClusterServiceClient::new(connection?);
+            let mut client = client.max_decoding_message_size(RESPONSE_BYTES_MAX);
+            let request = v1::WatchMetadataRequest { topics };
+            let stream = client.watch_metadata(request).await?.into_inner();
+            Ok::<_, BrokerError>(stream.filter_map(async |response| match response {
+                Ok(response) => response.metadata.map(Ok),
+                Err(status) => Some(Err(status.into())),
+            }))
+        }
+        .into_stream()
+        .flat_map(|opened| match opened {
+            Ok(stream) => stream.boxed(),
+            Err(error) => futures::stream::iter([Err(error)]).boxed(),
+        })
+        .boxed()
     }
 
     fn update(
@@ -769,22 +738,15 @@ impl Brokers for GrpcBrokers {
         &self,
         endpoint: &BrokerEndpoint,
     ) -> BoxStream<'static, Result<v1::Metadata, BrokerError>> {
-        let connection = self.connection(endpoint);
-        async move {
-            let client = ClusterServiceClient::new(connection?);
-            let mut client = client.max_decoding_message_size(RESPONSE_BYTES_MAX);
-            let request = v1::WatchMetadataRequest { topics: Vec::new() };
-            let stream = client.watch_metadata(request).await?.into_inner();
-            Ok::<_, BrokerError>(stream.filter_map(async |response| match response {
-                Ok(response) => response.metadata.map(Ok),
-                Err(status) => Some(Err(status.into())),
-            }))
-        }
-        .into_stream()
-        .flat_map(|opened| match opened {
-            Ok(stream) => stream.boxed(),
-            Err(error) => futures::stream::iter([Err(error)]).boxed(),
-        })
-        .boxed()
+        self.watch(endpoint, Vec::new())
+    }
+
+    fn watch_brokers(
+        &self,
+        endpoint: &BrokerEndpoint,
+    ) -> BoxStream<'static, Result<Vec<v1::Broker>, BrokerError>> {
+        // A request that names no topic gets all of them. This one need not exist.
+        let metadata = self.watch(endpoint, vec!["headwater-operator/none".to_owned()]);
+        metadata.map_ok(|metadata| metadata.brokers).boxed()
     }
 }

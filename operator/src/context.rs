@@ -11,6 +11,7 @@ use kube::runtime::reflector::{ObjectRef, Store};
 use tokio::sync::Notify;
 
 use crate::brokers::Brokers;
+use crate::cluster::NodeCache;
 use crate::directory::Directory;
 use crate::metrics::Metrics;
 
@@ -132,6 +133,7 @@ pub struct Context {
     pub users: OnceLock<Store<User>>,
     /// The ConsumerGroup cache. Empty until its initial list.
     pub groups: OnceLock<Store<ConsumerGroup>>,
+    pub(crate) nodes: NodeCache,
     /// Notified when a resource may have lost the right to its password or rules.
     pub access_changed: Notify,
 }
@@ -162,6 +164,7 @@ impl Context {
             topics: OnceLock::new(),
             users: OnceLock::new(),
             groups: OnceLock::new(),
+            nodes: NodeCache::default(),
             access_changed: Notify::new(),
         })
     }

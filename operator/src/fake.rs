@@ -15,7 +15,7 @@ use crate::brokers::{BrokerError, GrpcBrokers, ResponseFuture};
 use crate::context::{Context, Settings};
 use crate::metrics::Metrics;
 
-/// A request: method, path and body.
+/// A request: method, path and body. A `GET` has its query parameters in place of a body.
 pub(crate) type RecordedRequest = (String, String, Value);
 
 /// Recorded as the method of a dry-run write.
@@ -90,12 +90,13 @@ where
         async move {
             let (head, body) = request.into_parts();
             let bytes = body.collect_bytes().await.unwrap_or_default();
-            let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-            let method = if head
-                .uri
-                .query()
-                .is_some_and(|query| query.contains("dryRun"))
-            {
+            let query = head.uri.query().unwrap_or_default();
+            let body = if head.method == http::Method::GET {
+                url::form_urlencoded::parse(query.as_bytes()).collect()
+            } else {
+                serde_json::from_slice(&bytes).unwrap_or(Value::Null)
+            };
+            let method = if query.contains("dryRun") {
                 DRY_RUN.to_owned()
             } else {
                 head.method.to_string()

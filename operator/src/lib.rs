@@ -10,12 +10,15 @@
 //! - The "disk cannot grow" condition: `ClaimNotResizable` in `src/cluster/disk.rs`.
 //! - Scaling and replacing brokers on Kubernetes: `src/cluster/members.rs` decides,
 //!   `src/cluster/scale.rs` acts.
+//! - When a node may be drained: `src/cluster/budget.rs` decides, `src/cluster/disruption.rs` acts.
 //! - A restore or a recovery on Kubernetes: `src/cluster/restore.rs`, `src/cluster/recovery.rs`,
 //!   `broker/src/program/startup/recovery_service.rs`.
 //! - Whether an omitted field would delete records: `src/topic/omission.rs`,
 //!   `src/cluster/omission.rs`.
 //! - The faults in the operator's simulation: `src/cluster/tests/simulation.rs`,
 //!   `src/cluster/tests/world/connection.rs`.
+//! - The message for a pod that does not run: `src/cluster/observe`. Nodes and volumes are read in
+//!   `src/cluster/nodes`.
 //! - Which edits of a Cluster are rejected: `src/cluster/admission.rs`.
 //! - The operator's CA, and the move to TLS: `src/cluster/security` decides and acts,
 //!   `src/cluster/build/security.rs` configures the pod.
@@ -26,6 +29,7 @@ mod access;
 pub mod apply;
 pub mod args;
 pub mod brokers;
+mod clock;
 pub mod cluster;
 pub mod context;
 pub mod directory;
@@ -203,6 +207,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
         tokio::select! {
             _ = join3(trigger_loop, remove_finalizers, access::revoke_forever(&context)) => {}
             () = mirror::run(&context) => {}
+            () = cluster::watch_nodes(&context) => {}
             () = managed::report_forever(&context) => {}
             () = cluster::report_forbidden_namespaces(&context) => {}
             () = wait_for_stop(stopped) => {}

@@ -114,6 +114,26 @@ linkerd.io/inject: disabled
 {{- toYaml (concat $own .Values.extraEnv) }}
 {{- end }}
 
+{{/*
+The user's tolerations, and a short one for each taint of a failed node that they do not cover.
+Kubernetes would otherwise add one of five minutes.
+*/}}
+{{- define "headwater.tolerations" -}}
+{{- $tolerations := .Values.tolerations | default list }}
+{{- $covered := list }}
+{{- range $tolerations }}
+{{- if has (.effect | default "") (list "" "NoExecute") }}
+{{- $covered = append $covered (.key | default "") }}
+{{- end }}
+{{- end }}
+{{- range list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+{{- if not (or (has . $covered) (has "" $covered)) }}
+{{- $tolerations = append $tolerations (dict "key" . "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 10) }}
+{{- end }}
+{{- end }}
+{{- toYaml $tolerations }}
+{{- end }}
+
 {{/* Scheduling and security settings shared by all pods of the chart. */}}
 {{- define "headwater.pod" -}}
 # The environment variables that Kubernetes injects for Services would be mistaken for settings.
@@ -136,9 +156,7 @@ imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- with .Values.nodeSelector }}
 nodeSelector: {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with .Values.tolerations }}
-tolerations: {{- toYaml . | nindent 2 }}
-{{- end }}
+tolerations: {{- include "headwater.tolerations" . | nindent 2 }}
 {{- with .Values.affinity }}
 affinity: {{- toYaml . | nindent 2 }}
 {{- end }}

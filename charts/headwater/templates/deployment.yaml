@@ -20,6 +20,27 @@ spec:
       {{- include "headwater.pod" . | nindent 6 }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{- toYaml . | nindent 8 }}
+      {{- else }}
+      # A preference, so that all pods also run on a single node. An upgrade spreads the new pods among themselves.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "headwater.selector" . | nindent 14 }}
+          matchLabelKeys: [pod-template-hash]
+      {{- end }}
+      {{- if not .Values.affinity }}
+      # Not a second constraint, because the scheduler would then ignore both on nodes without a zone.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: {{- include "headwater.selector" . | nindent 20 }}
+                matchLabelKeys: [pod-template-hash]
       {{- end }}
       containers:
         - name: operator

@@ -37,7 +37,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
-  # Only the events of the StatefulSet show why a pod cannot be created.
+  # Only events show why a pod cannot be created, or a volume cannot be provisioned or mounted.
   - apiGroups: [""]
     resources: [events]
     verbs: [list]

@@ -29,11 +29,11 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # To read the zone of a broker's node, detect deleted nodes, and find other zones.
+  # To follow the state and rack of each broker's node, and to find the nodes that could take a broker.
   - apiGroups: [""]
     resources: [nodes]
-    verbs: [get, list]
-  # To check whether the volume of a deleted node was bound to that node or to its zone.
+    verbs: [get, list, watch]
+  # To find the nodes that can mount a broker's volume.
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]

@@ -7,7 +7,7 @@ use kube::api::{Api, DeleteParams};
 
 use super::dereference::ObservedState;
 use super::validate::ValidCluster;
-use super::{Error, build, claims, disk};
+use super::{Error, build, claims, disk, moving};
 use crate::apply::{self, ApplyOutcome};
 use crate::context::Context;
 
@@ -51,7 +51,10 @@ pub(super) async fn ensure_all(
         }
         return Ok(Err(replacing));
     }
-    let set = build::stateful_set(cluster, valid, claim_size);
+    let mut set = build::stateful_set(cluster, valid, claim_size);
+    if let Some(temporary) = moving::Override::plan(cluster, observed) {
+        temporary.apply_to(&mut set);
+    }
     Ok(
         match ensure(context, cluster, &serde_json::to_value(set)?).await? {
             Ok(object) => Ok(object.try_parse().map_err(|error| {

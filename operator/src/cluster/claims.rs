@@ -149,7 +149,7 @@ fn claim_template(set: &StatefulSet) -> Option<&PersistentVolumeClaim> {
     set.spec.as_ref()?.volume_claim_templates.as_ref()?.first()
 }
 
-fn amount(quantity: &str) -> Option<f64> {
+pub(super) fn amount(quantity: &str) -> Option<f64> {
     Quantity(quantity.to_owned()).amount()
 }
 

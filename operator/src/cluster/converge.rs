@@ -9,8 +9,8 @@ use super::outcome::{Outcome, PinnedImage};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
 use super::{
-    Error, admission, children, claims, disk, disruption, form, lineage, members, observe,
-    progress, recovery, retained, scale, security, upgrade,
+    Error, admission, children, claims, disk, disruption, form, lineage, members, moving, observe,
+    progress, recovery, repair, retained, scale, security, upgrade,
 };
 use crate::apply::{self, Ownership};
 use crate::context::Context;
@@ -25,10 +25,10 @@ pub(super) async fn converge(
     let applied = apply_spec(context, cluster, observed).await;
     // Node drains need an accurate budget even while the spec is paused, invalid or cannot be
     // applied.
-    let reason = applied
-        .as_ref()
-        .map_or(Reason::Error, |outcome| outcome.restart_reason);
-    let budget_update = disruption::update_budget(context, cluster, observed, reason).await;
+    let budget_update = match &applied {
+        Ok(outcome) if outcome.is_evicting => Ok(None),
+        _ => disruption::update_budget(context, cluster, observed).await,
+    };
     let mut outcome = applied?;
     if let Some(readiness) = budget_update? {
         outcome.readiness = readiness;
@@ -108,6 +108,13 @@ async fn enforce(
         None => form::create_secret(context, cluster, &valid, observed).await?,
     };
     scale::delete_unused_claims(context, cluster, observed).await?;
+    let mut pod_counts = observed
+        .stateful_set
+        .iter()
+        .filter_map(|it| it.spec.as_ref()?.replicas);
+    if observed.budget.allows_for_pending_pods() && pod_counts.any(|it| it > valid.pod_count) {
+        disruption::close_budget(context, cluster).await?;
+    }
     let set = match children::ensure_all(context, cluster, &valid, observed, claim_size).await? {
         Ok(set) => set,
         Err(conflict @ Readiness::Stalled { .. }) => {
@@ -173,6 +180,7 @@ async fn manage_brokers(
 ) -> Result<Outcome, Error> {
     let outcome = take_next_step(context, cluster, set, secret, observed).await?;
     let readiness = progress::describe(cluster, set, observed, outcome.readiness);
+    let readiness = repair::report::append(cluster, observed, crate::clock::now(), readiness);
     let (readiness, running_readiness) = match (members::report_last_copies(observed), readiness) {
         (None, readiness) | (Some(readiness), Readiness::Ready { .. }) => (readiness, None),
         (Some(lost), other) => (
@@ -195,12 +203,12 @@ async fn take_next_step(
     observed: &ObservedState,
 ) -> Result<Outcome, Error> {
     let slots = restart::slots_of(set, observed);
-    let restart = restart::plan(set, observed);
+    let restart = restart::plan(cluster, set, observed);
     let evict = async |eviction| disruption::evict(context, cluster, observed, eviction).await;
     if let Step::Evict(eviction) = &restart
         && eviction.token_broker_id.is_none()
     {
-        return Ok(Outcome::from_readiness(evict(eviction).await?));
+        return evict(eviction).await;
     }
     if let Some(readiness) = form::reconcile_identity(context, cluster, set, secret, slots).await? {
         return Ok(Outcome::from_readiness(readiness));
@@ -211,12 +219,13 @@ async fn take_next_step(
     let scale_outcome = scale::scale(context, cluster, observed).await?;
     let readiness = match (scale_outcome.applied, &restart) {
         (Some(applied), _) => applied,
-        (None, Step::Evict(eviction)) => evict(eviction).await?,
+        (None, Step::Evict(eviction)) => return evict(eviction).await,
         (None, Step::Hold(readiness)) => readiness.clone(),
         (None, Step::Nothing) => scale_outcome
             .rejected
             .or_else(|| form::report_changed_secret(cluster, slots))
             .or_else(|| members::report_former_broker_volume(slots, observed))
+            .or_else(|| moving::report_blocked(cluster, observed, crate::clock::now()))
             .or_else(|| {
                 observe::worst_blocker(slots).map(|blocker| with_quorum_loss(blocker, observed))
             })

@@ -1,9 +1,10 @@
 //! Reads the observed state of a Cluster's children, disks and brokers. Makes no decisions.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{join_all, try_join_all};
+use futures::future::join_all;
 use headwater_crds::{Cluster, ClusterStatus, Finding, IpFamily, Login, internal_secret_name};
 use headwater_proto::internal::v1::{
     BrokerState, GetBrokerResponse, GetMembersResponse, HostAddress,
@@ -15,18 +16,19 @@ use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
+use super::budget::Budget;
+use super::nodes::{self, Lookup, Nodes};
 use super::security::rollout::InternalTls;
 use super::security::{self, Certificates, rotation};
-use super::slot::{Node, Slot};
+use super::slot::Slot;
 use super::volume::{self, StrandedVolume};
-use super::{build, findings, placement, retained, storage_class, upgrade};
+use super::{build, disruption, findings, moving, placement, retained, upgrade, warnings};
 use crate::brokers::{BrokerEndpoint, BrokerError, Trust};
 use crate::context::Context;
 
 /// Port of the broker's internal listener.
 pub(super) const INTERNAL_PORT: u16 = 7651;
-/// Timeout for querying a broker's identity and state. It also bounds how long a broker on a dead
-/// node can delay the disruption budget update.
+/// Timeout for querying a broker's identity and state.
 const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The observed state of a Cluster.
@@ -37,8 +39,11 @@ pub(super) struct ObservedState {
     /// exist or the spec names none.
     pub(super) tier_keys: Option<BTreeSet<String>>,
     pub(super) stateful_set: Option<StatefulSet>,
+    /// Read before the pods. If it is closed, `slots` therefore shows every eviction so far.
+    pub(super) budget: Budget,
     /// One slot per ordinal, covering the desired replicas and every existing pod or claim.
     pub(super) slots: Vec<Slot>,
+    pub(super) nodes: Lookup<Arc<Nodes>>,
     /// The serving brokers of this cluster. Membership change requests are sent to the first one.
     pub(super) serving: Vec<BrokerEndpoint>,
     /// The membership according to the first serving broker, if it knows a quorum leader.
@@ -177,6 +182,7 @@ pub(super) async fn dereference(
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
     let list_params = ListParams::default().labels(&build::selector(&name));
     let secret_name = internal_secret_name(&name);
+    let budget = disruption::read_budget(context, cluster).await?;
     let (secret, tier_secret, stateful_set, pods, claims) = futures::try_join!(
         secrets.get_opt(&secret_name),
         tier_secret(&secrets, cluster),
@@ -201,15 +207,22 @@ pub(super) async fn dereference(
     let slots =
         group_into_slots(cluster, stateful_set.as_ref(), pods.items, claims.items).into_iter();
     let is_single_broker = slots.len() == 1;
+    let nodes = nodes::list(context).await;
+    // A rejected or paused spec must not change the racks.
+    let accepted = cluster.last_valid_spec();
+    let rack_label = accepted.as_ref().unwrap_or(&cluster.spec).rack_label();
     let slots = slots.map(|mut slot| {
+        slot.nodes = nodes.clone();
         slot.endpoint = endpoint(cluster, &slot, secret.as_ref(), &certificates);
-        inspect_slot(context, is_single_broker, hosts.clone(), slot)
+        inspect_slot(context, is_single_broker, rack_label, hosts.clone(), slot)
     });
     let mut observed = ObservedState {
-        slots: try_join_all(slots).await?,
+        slots: join_all(slots).await,
+        nodes,
         secret,
         tier_keys,
         stateful_set,
+        budget,
         certificates,
         bucket: cluster
             .status
@@ -217,7 +230,7 @@ pub(super) async fn dereference(
             .and_then(|status| status.tier.clone()),
         ..ObservedState::default()
     };
-    observed.placement_finding = placement::finding(context, cluster, &observed.slots).await;
+    observed.placement_finding = placement::finding(cluster, &observed);
     find_creation_errors(context, &namespace, &mut observed).await;
     query_quorum(context, &mut observed).await;
     query_recovery_plans(context, &mut observed).await;
@@ -283,7 +296,7 @@ fn group_into_slots(
             .max(cluster.replicas());
         let has_spare = slots
             .iter()
-            .any(|slot| storage_class::is_outdated(spec, slot));
+            .any(|slot| moving::may_need_new_volume(spec, slot));
         let count = spec
             .replicas
             .map_or(last.map_or(0, |it| it + 1).max(kept as usize), |it| {
@@ -412,15 +425,21 @@ fn endpoint(
 async fn inspect_slot(
     context: &Context,
     is_single_broker: bool,
+    rack_label: &str,
     hosts: Vec<HostAddress>,
     mut slot: Slot,
-) -> kube::Result<Slot> {
+) -> Slot {
+    if let Some(name) = slot.node_name().or(slot.last_status.node.as_ref()) {
+        slot.node = nodes::node(context, &slot.nodes, name).await;
+    }
+    slot.volume = nodes::volume(context, slot.claim.as_ref()).await;
+    slot.warning = warnings::latest(context, &slot).await;
     if !is_single_broker {
-        slot.node = look_up_node(context, &slot).await?;
+        slot.zone = zone_of(&slot, rack_label);
         slot.stranded = classify_stranded_volume(context, &slot).await;
     }
     let Some(endpoint) = slot.endpoint.take() else {
-        return Ok(slot);
+        return slot;
     };
     let described = tokio::time::timeout(
         DESCRIBE_TIMEOUT,
@@ -441,44 +460,27 @@ async fn inspect_slot(
         Err(error) => slot.describe_error = Some(error),
     }
     slot.endpoint = Some(endpoint);
-    Ok(slot)
+    slot
 }
 
-async fn look_up_node(context: &Context, slot: &Slot) -> kube::Result<Node> {
-    let last_node = slot.last_status.node.as_ref();
-    if let Some(zone) = slot
-        .last_status
-        .zone
-        .as_ref()
-        .filter(|_| slot.node_name() == last_node)
-    {
-        return Ok(Node::InZone(zone.clone()));
-    }
-    let Some(name) = slot.node_name().or(last_node) else {
-        return Ok(Node::Unknown);
-    };
-    match placement::nodes_api(context).get_metadata_opt(name).await {
-        Ok(Some(node)) => {
-            let zone = node.labels().get(build::ZONE_LABEL).cloned();
-            Ok(zone.map_or(Node::Unknown, Node::InZone))
+/// Returns the rack of the slot's node. If the Node cannot be read, a pod that has not moved keeps
+/// the zone in the status.
+fn zone_of(slot: &Slot, rack_label: &str) -> Option<String> {
+    match &slot.node {
+        Lookup::Found(node) => node.labels.get(rack_label).cloned(),
+        Lookup::Absent => None,
+        Lookup::Unknown(_) => {
+            let has_stayed = slot.node_name() == slot.last_status.node.as_ref();
+            slot.last_status.zone.clone().filter(|_| has_stayed)
         }
-        Ok(None) => Ok(Node::Deleted),
-        Err(kube::Error::Api(rejection)) if rejection.code == 403 => {
-            tracing::warn!(
-                node = name,
-                "cannot assign racks to brokers: the operator needs permission to get nodes"
-            );
-            Ok(Node::Unknown)
-        }
-        Err(error) => Err(error),
     }
 }
 
 async fn classify_stranded_volume(context: &Context, slot: &Slot) -> Option<StrandedVolume> {
-    slot.unschedulable()
-        .filter(|_| slot.node == Node::Deleted)?;
+    slot.unschedulable().filter(|_| slot.node.is_absent())?;
     let volume = slot.claim.as_ref()?.spec.as_ref()?.volume_name.as_ref()?;
-    Some(volume::classify(context, volume, slot.last_status.node.as_ref()?).await)
+    let node = slot.last_status.node.as_ref()?;
+    Some(volume::classify(context, (volume, &slot.volume), node).await)
 }
 
 /// Finds the serving brokers, and moves the first one with a current view of the quorum to the

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::claims::{self, Step};
 use super::dereference::ObservedState;
-use super::{Error, members, storage_class};
+use super::{Error, members, moving};
 use crate::context::Context;
 use crate::{apply, events};
 
@@ -69,7 +69,7 @@ pub(super) async fn resize(
     // A claim that moves to another class gets the new size with its new volume.
     let staying = slots
         .iter()
-        .filter(|slot| !storage_class::is_outdated(&cluster.spec, slot));
+        .filter(|slot| !moving::has_other_class(&cluster.spec, slot));
     for claim in staying.filter_map(|slot| slot.claim.as_ref()) {
         let disk = resize_claim(context, cluster, claim, template).await?;
         worst = std::cmp::max_by_key(disk, worst, rank);

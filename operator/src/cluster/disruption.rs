@@ -1,30 +1,52 @@
-//! Pod evictions. Before the operator evicts a pod, it takes a disruption token from the quorum.
-//! The PodDisruptionBudget limits all evictions, including those of node drains.
+//! Pod evictions, by the operator and by node drains. Each needs the quorum's consent, and passes
+//! through the PodDisruptionBudget, which `budget.rs` decides.
 
 use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt as _;
+use kube::api::Api;
 
+use super::budget::{self, Budget, Consent};
 use super::dereference::ObservedState;
+use super::outcome::Outcome;
 use super::restart::{self, Eviction};
 use super::slot::Slot;
-use super::{Error, build, children, members, observe};
+use super::{Error, build, children};
 use crate::apply::{self, Ownership};
+use crate::brokers::BrokerError;
 use crate::context::Context;
 use crate::events;
 
-/// Evicts a pod if the quorum allows it.
+/// Evicts a pod if the quorum allows it. This takes precedence over a drain.
 pub(super) async fn evict(
+    context: &Context,
+    cluster: &Cluster,
+    observed: &ObservedState,
+    eviction: &Eviction,
+) -> Result<Outcome, Error> {
+    let readiness = try_evict(context, cluster, observed, eviction).await?;
+    // A rejected eviction is retried. Closing the budget meanwhile would trigger the next
+    // reconciliation at once, in an endless loop.
+    let is_still_open =
+        readiness.reason() == Reason::EvictionRefused && is_ready(observed, &eviction.pod);
+    if !is_still_open {
+        close_budget(context, cluster).await?;
+    }
+    Ok(Outcome {
+        is_evicting: true,
+        ..Outcome::from_readiness(readiness)
+    })
+}
+
+async fn try_evict(
     context: &Context,
     cluster: &Cluster,
     observed: &ObservedState,
     eviction: &Eviction,
 ) -> Result<Readiness, Error> {
     let Eviction {
-        pod,
-        uid,
-        change,
-        token_broker_id: token_for,
+        pod, uid, change, ..
     } = eviction;
     let restarting = |message| {
         Ok(Readiness::Reconciling {
@@ -32,27 +54,24 @@ pub(super) async fn evict(
             message,
         })
     };
-    if let Some(broker) = *token_for {
-        let endpoint = observed
-            .serving
-            .first()
-            .expect("a serving broker returned the members");
-        if let Err(error) = context
-            .brokers
-            .change_members(endpoint, Change::TakeToken(broker))
-            .await
-        {
-            return restarting(format!("pod {pod} is waiting to restart: {error}"));
+    let waiting = |cause: String| restarting(format!("pod {pod} is waiting to restart: {cause}"));
+    let opening = Budget::Only(pod.clone());
+    let needs_opening = is_ready(observed, pod);
+    if (needs_opening || eviction.token_broker_id.is_some())
+        && !observed.budget.may_become(&opening)
+    {
+        return waiting("the disruption budget must close for other pods first".to_owned());
+    }
+    if let Some(broker) = eviction.token_broker_id {
+        let token = async {
+            return_unused_token(context, observed, Consent::Token(broker)).await?;
+            change_members(context, observed, Change::TakeToken(broker)).await
+        };
+        if let Err(error) = token.await {
+            return waiting(error.to_string());
         }
     }
-    // The PodDisruptionBudget also applies to the operator's evictions, so relax it first. This is
-    // unnecessary for a pod that is not ready, which may always be evicted.
-    if observed
-        .slots
-        .iter()
-        .any(|slot| slot.name == *pod && slot.is_ready())
-        && let Some(readiness) = set_budget(context, cluster, observed, true).await?
-    {
+    if needs_opening && let Some(readiness) = set_budget(context, cluster, &opening).await? {
         return Ok(readiness);
     }
     let namespace = cluster.namespace().unwrap_or_default();
@@ -83,71 +102,115 @@ pub(super) async fn evict(
     }
 }
 
-/// Last step of a reconciliation that ended with `reason`. Gives the disruption token back to the
-/// quorum if it is no longer needed, and updates the PodDisruptionBudget so that it allows an
-/// eviction only if the quorum would. Returns a `Readiness` if either request fails in a way that
-/// should be reported.
+fn is_ready(observed: &ObservedState, pod: &str) -> bool {
+    let mut slots = observed.slots.iter();
+    slots.any(|slot| slot.name == pod && slot.is_ready())
+}
+
+/// Last step of a reconciliation in which the operator evicts no pod. Opens the budget for a drain
+/// if the quorum consents, and otherwise closes it. Returns a `Readiness` if a request fails in a
+/// way that should be reported.
 pub(super) async fn update_budget(
     context: &Context,
     cluster: &Cluster,
     observed: &ObservedState,
-    reason: Reason,
 ) -> Result<Option<Readiness>, Error> {
     let set = observed.stateful_set.as_ref();
     let Some(set) = set.filter(|set| apply::ownership(*set, cluster) == Ownership::Ours) else {
         return Ok(None);
     };
-    // Keep the disruption token and the budget as they are, because the rejected eviction will be
-    // retried.
-    if reason == Reason::EvictionRefused {
-        return Ok(None);
-    }
     let slots = restart::slots_of(set, observed);
-    let is_stopping = reason == Reason::Restarting || slots.iter().any(Slot::is_pod_terminating);
-    let quorum = observed.quorum.as_ref().filter(|_| !is_stopping);
-    if let Some((holder, endpoint)) = quorum
-        .and_then(|quorum| quorum.token_holder)
-        .zip(observed.serving.first())
-        && let Err(error) = context
-            .brokers
-            .change_members(endpoint, Change::ReturnToken(holder))
-            .await
+    let (planned, consent) = budget::plan(cluster, slots, observed);
+    let may_open =
+        observed.budget.may_become(&planned) && has_consent(context, observed, consent).await;
+    let next = if may_open { planned } else { Budget::Closed };
+    if let Some(readiness) = set_budget(context, cluster, &next).await? {
+        return Ok(Some(readiness));
+    }
+    // The watch in `fencing.rs` may have seen a failure between the consent and the write, and then
+    // found the budget still closed.
+    if next != Budget::Closed && !has_consent(context, observed, consent).await {
+        close_budget(context, cluster).await?;
+    } else if let Budget::Only(pod) = &next
+        && next != observed.budget
+    {
+        let note = format!("pod {pod} may be evicted, because its node is marked for a drain");
+        events::normal(context, cluster, "DrainAllowed", note).await;
+    }
+    // A pod that is stopping keeps the token until its broker is fenced.
+    if !slots.iter().any(Slot::is_pod_terminating)
+        && let Err(error) = return_unused_token(context, observed, consent).await
     {
         return Ok(Some(Readiness::error(&error)));
     }
-    let is_serving =
-        |slot: &Slot, quorum| slot.is_pending_capacity(quorum) || observe::blocker(slot).is_none();
-    let is_safe = quorum.is_some_and(|quorum| {
-        quorum.any_may_stop
-            && observed.stale_name().is_none()
-            && slots.iter().all(|slot| is_serving(slot, quorum))
-    });
-    // A single broker has no peers to wait for, and must not block its node's drain forever.
-    let allow_one_eviction =
-        (is_safe || slots.len() == 1) && !slots.iter().any(Slot::is_claim_terminating);
-    set_budget(context, cluster, observed, allow_one_eviction).await
+    Ok(None)
+}
+
+/// Asks the quorum now, because the observation can be many seconds old by this time. Takes the
+/// token if `consent` needs it. No response is a refusal.
+async fn has_consent(context: &Context, observed: &ObservedState, consent: Consent) -> bool {
+    let members = async {
+        let response = context.brokers.members(observed.serving.first()?).await;
+        response.ok().filter(|it| it.quorum_leader.is_some())
+    };
+    match consent {
+        Consent::NotNeeded => true,
+        Consent::AnyBroker => members.await.is_some_and(|it| it.any_may_stop),
+        // A cordon can last for days, so avoid a write to the metadata log for each check.
+        Consent::Token(broker) => match members.await {
+            Some(it) if it.token_holder == Some(broker) && it.holder_may_stop => true,
+            Some(it) if it.token_holder.is_none_or(|holder| holder == broker) => {
+                let token = change_members(context, observed, Change::TakeToken(broker));
+                token.await.is_ok()
+            }
+            Some(_) | None => false,
+        },
+    }
+}
+
+/// Returns the token to the quorum, unless `needed` is that token. Its holder then leads again.
+async fn return_unused_token(
+    context: &Context,
+    observed: &ObservedState,
+    needed: Consent,
+) -> Result<(), BrokerError> {
+    let holder = observed.quorum.as_ref().and_then(|it| it.token_holder);
+    match holder.filter(|holder| Consent::Token(*holder) != needed) {
+        Some(holder) => change_members(context, observed, Change::ReturnToken(holder)).await,
+        None => Ok(()),
+    }
+}
+
+async fn change_members(
+    context: &Context,
+    observed: &ObservedState,
+    change: Change,
+) -> Result<(), BrokerError> {
+    let no_broker = || BrokerError::Unreachable("no broker is serving".to_owned());
+    let endpoint = observed.serving.first().ok_or_else(no_broker)?;
+    context.brokers.change_members(endpoint, change).await
+}
+
+pub(super) async fn read_budget(context: &Context, cluster: &Cluster) -> kube::Result<Budget> {
+    let namespace = cluster.namespace().unwrap_or_default();
+    let budgets: Api<PodDisruptionBudget> = Api::namespaced(context.client.clone(), &namespace);
+    let object = budgets.get_opt(&cluster.name_any()).await?;
+    Ok(object.as_ref().map(Budget::of).unwrap_or_default())
+}
+
+/// Closes the budget if it exists and is open. This needs no observation, because it is always safe.
+pub(super) async fn close_budget(context: &Context, cluster: &Cluster) -> Result<(), Error> {
+    if read_budget(context, cluster).await? != Budget::Closed {
+        set_budget(context, cluster, &Budget::Closed).await?;
+    }
+    Ok(())
 }
 
 async fn set_budget(
     context: &Context,
     cluster: &Cluster,
-    observed: &ObservedState,
-    allow_one_eviction: bool,
+    budget: &Budget,
 ) -> Result<Option<Readiness>, Error> {
-    // Kubernetes counts pods whose brokers never joined as unavailable. Add them to
-    // `maxUnavailable` so that they do not use up the one allowed eviction.
-    let (desired_slots, _) = observed.split_slots_at(members::desired_count(cluster, observed));
-    let is_pending = |slot: &&Slot| {
-        observed
-            .quorum
-            .as_ref()
-            .is_some_and(|quorum| slot.is_pending_capacity(quorum))
-    };
-    let max_unavailable = if allow_one_eviction {
-        1 + desired_slots.iter().filter(is_pending).count() as i32
-    } else {
-        0
-    };
-    let budget = serde_json::to_value(build::disruption_budget(cluster, max_unavailable))?;
-    Ok(children::ensure(context, cluster, &budget).await?.err())
+    let object = serde_json::to_value(build::disruption_budget(cluster, budget))?;
+    Ok(children::ensure(context, cluster, &object).await?.err())
 }

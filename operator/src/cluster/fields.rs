@@ -5,8 +5,14 @@ use std::collections::BTreeMap;
 use headwater_crds::ConfigText;
 
 /// Settings that the operator generates, and their source fields.
-const FIELDS: [(&str, &str); 14] = [
+const FIELDS: [(&str, &str); 17] = [
+    ("balance.automatic", "spec.balance.automatic"),
+    ("balance.threshold_percent", "spec.balance.thresholdPercent"),
     ("memory.limit_bytes", "spec.resources.limits.memory"),
+    (
+        "replication.move_bytes_per_second",
+        "spec.balance.moveBytesPerSecond",
+    ),
     ("tier.credentials_dir", "spec.tier.credentialsSecret"),
     ("tier.recovery_point", "spec.tier.recoveryPoint"),
     ("tier.transfer_url", "spec.tier.transferBucket"),

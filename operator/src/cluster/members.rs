@@ -6,12 +6,9 @@ use headwater_proto::internal::v1::{BrokerState, GetMembersResponse, Member};
 use k8s_openapi::jiff::Timestamp;
 
 use super::dereference::ObservedState;
-use super::slot::{Node, Slot};
-use super::volume::StrandedVolume;
-use super::{build, claims, restart, storage_class};
-
-/// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
-const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
+use super::repair::Space;
+use super::slot::Slot;
+use super::{build, claims, moving, repair, restart};
 
 /// A membership operation to request from the cluster.
 pub(super) enum Step<'a> {
@@ -26,10 +23,15 @@ pub(super) enum Step<'a> {
     /// Abandon a broker whose volume was lost with its node. The broker gives up its node name, and
     /// its claim is deleted.
     Abandon(&'a Slot, &'a Member),
+    /// Move the replicas of these fenced brokers to live ones. The brokers stay members.
+    Repair(Vec<&'a Member>),
     /// Remove these brokers.
     ScaleIn(Vec<&'a Member>),
-    /// Remove this broker, so that its slot gets a volume of the new class.
-    ChangeClass(&'a Member),
+    /// Remove this broker, so that its slot gets a new volume.
+    Move {
+        member: &'a Member,
+        changes_class: bool,
+    },
     /// Add the replicas that a restore or a recovery has left out.
     AddReplicas,
     /// Cancel the removal of a broker that is needed again.
@@ -47,7 +49,7 @@ impl Step<'_> {
     pub(super) fn removes_unrecorded_member(&self, slots: &[Slot]) -> bool {
         let removed = match self {
             Step::ScaleIn(members) => members.as_slice(),
-            Step::ChangeClass(member) | Step::Abandon(_, member) => std::slice::from_ref(member),
+            Step::Move { member, .. } | Step::Abandon(_, member) => std::slice::from_ref(member),
             _ => return false,
         };
         slots
@@ -82,17 +84,32 @@ pub(super) fn with_replica_count(cluster: &Cluster, observed: &ObservedState) ->
     let has_spare = observed
         .slots
         .iter()
-        .any(|slot| storage_class::is_outdated(&cluster.spec, slot));
+        .any(|slot| slot.last_status.repairing || moving::may_need_new_volume(&cluster.spec, slot));
     let desired = &mut cluster.status.get_or_insert_default().desired_replicas;
     let kept = desired.filter(|desired| was_unset || has_spare && desired + 1 == running);
     *desired = Some(kept.unwrap_or(running));
     cluster
 }
 
-/// Returns the number of brokers that should be members now, including a spare one.
+/// Returns the number of brokers that should be members now, including spare ones. A move and a
+/// repair share theirs.
 pub(super) fn desired_count(cluster: &Cluster, observed: &ObservedState) -> i32 {
-    let has_spare = !storage_class::outdated_slots(cluster, observed).is_empty();
-    (cluster.replicas() + i32::from(has_spare)).min(BROKERS_MAX as i32)
+    let has_spare = !moving::outdated_slots(cluster, observed).is_empty();
+    (cluster.replicas() + i32::from(has_spare))
+        .max(repair::slot_count(cluster, observed))
+        .min(BROKERS_MAX as i32)
+}
+
+/// Whether the spec asks for the removal of a slot's broker, or did when that removal began.
+pub(super) fn is_removal_planned(cluster: &Cluster, observed: &ObservedState, slot: &Slot) -> bool {
+    let (_, surplus) = observed.split_slots_at(cluster.replicas());
+    let may_be_leaving = observed
+        .quorum
+        .as_ref()
+        .is_none_or(|quorum| slot.member(quorum).is_some_and(|member| member.leaving));
+    surplus.iter().any(|it| it.name == slot.name)
+        || moving::is_outdated(cluster, observed, slot)
+        || slot.last_status.removal_planned && may_be_leaving
 }
 
 /// Whether a broker is leaving and will be gone without an administrator's decision.
@@ -244,18 +261,28 @@ pub(super) fn plan<'a>(
         return Vec::new();
     };
     let (desired, _) = observed.split_slots_at(desired_count(cluster, observed));
-    let outdated = storage_class::outdated_slots(cluster, observed);
+    let outdated = moving::outdated_slots(cluster, observed);
     let step_for = |slot: &'a Slot| {
         let is_outdated = outdated.iter().any(|it| it.name == slot.name);
-        next_step_for_slot(slot, is_outdated, observed, quorum)
-            .or_else(|| abandon(cluster, slot, quorum, now))
+        next_step_for_slot(slot, is_outdated, observed, quorum).or_else(|| {
+            let member = repair::member_to_abandon(cluster, slot, observed, now, Space::Presumed)?;
+            Some(Step::Abandon(slot, member))
+        })
     };
-    let steps: Vec<Step<'a>> = desired.iter().filter_map(step_for).collect();
+    let mut steps: Vec<Step<'a>> = desired.iter().filter_map(step_for).collect();
+    steps.extend(repair::due_members(observed, quorum).map(Step::Repair));
     let is_live = |slot: &Slot| {
         !slot.is_pod_terminating() && slot.member(quorum).is_some_and(|member| !member.fenced)
     };
-    if !steps.is_empty() || !desired.iter().all(is_live) {
+    let is_settled = |slot: &Slot| is_live(slot) || repair::is_repaired(slot, quorum);
+    let has_all_slots = desired.len() == desired_count(cluster, observed) as usize;
+    if !steps.is_empty() || !has_all_slots {
         return steps;
+    }
+    let next_move = || moving::next_step(cluster, observed, quorum);
+    if !desired.iter().all(is_settled) {
+        // A broker that is down may itself be the one to move.
+        return Vec::from_iter(next_move());
     }
     let step = if quorum.topics_missing_replicas > 0 {
         Some(Step::AddReplicas)
@@ -264,12 +291,25 @@ pub(super) fn plan<'a>(
     } else if let Some(scale_in) = scale_in(cluster, observed, quorum) {
         Some(scale_in)
     } else if !outdated.is_empty() {
-        storage_class::next_to_leave(&outdated, quorum).map(Step::ChangeClass)
+        next_move()
     } else {
         // Clients could not follow a leadership to a broker whose name is stale.
         balance(cluster, quorum).filter(|_| observed.stale_name().is_none())
     };
     Vec::from_iter(step)
+}
+
+/// Returns the step that is due once the brokers have rejected a repair for lack of space.
+pub(super) fn plan_without_space<'a>(
+    cluster: &Cluster,
+    observed: &'a ObservedState,
+    now: Timestamp,
+) -> Option<Step<'a>> {
+    let (desired, _) = observed.split_slots_at(desired_count(cluster, observed));
+    desired.iter().find_map(|slot| {
+        let member = repair::member_to_abandon(cluster, slot, observed, now, Space::Lacking)?;
+        Some(Step::Abandon(slot, member))
+    })
 }
 
 /// Returns the next step towards making a slot's broker a full member.
@@ -302,9 +342,13 @@ fn next_step_for_slot<'a>(
     }
     let member = slot.member(quorum).filter(|member| !member.fenced)?;
     if member.leaving {
-        return (!is_outdated).then_some(Step::CancelRemoval(member));
+        // An administrator's decommission runs to its end, and the slot then gets a new volume. A
+        // broker that has returned during its replacement is no such case.
+        let has_returned = member.assigned || former.next().is_some();
+        let is_cancelled = !is_outdated && (slot.last_status.removal_planned || has_returned);
+        return is_cancelled.then_some(Step::CancelRemoval(member));
     }
-    if let Node::InZone(zone) = &slot.node
+    if let Some(zone) = &slot.zone
         && *zone != member.rack
         && quorum.members.len() > 1
     {
@@ -315,33 +359,6 @@ fn next_step_for_slot<'a>(
         old,
         new: Some(member),
     })
-}
-
-/// Returns the step that abandons a volume that was lost with its node, once it is due. It is never
-/// due while a second broker is down, because that suggests a wider, transient fault.
-fn abandon<'a>(
-    cluster: &Cluster,
-    slot: &'a Slot,
-    quorum: &'a GetMembersResponse,
-    now: Timestamp,
-) -> Option<Step<'a>> {
-    let unschedulable = slot
-        .unschedulable()
-        .filter(|_| slot.stranded == Some(StrandedVolume::LostWithNode))?;
-    let waited = now.duration_since(unschedulable.last_transition_time.as_ref()?.0);
-    let replace_after = cluster
-        .spec
-        .replace_after_seconds
-        .unwrap_or(REPLACE_AFTER_SECONDS_DEFAULT);
-    let member = slot.member(quorum)?;
-    let fenced_members = quorum
-        .members
-        .iter()
-        .filter(|member| member.fenced && !member.only_last_copies);
-    let is_due = waited.as_secs() >= replace_after
-        && fenced_members.eq([member])
-        && quorum.partitions_unavailable == 0;
-    is_due.then_some(Step::Abandon(slot, member))
 }
 
 /// Returns the members whose pod ordinals are beyond the desired count, whether or not those pods

@@ -1,6 +1,8 @@
 //! The Cluster controller: dereference, validate, build, apply, update the status.
 
 mod admission;
+mod balance;
+mod budget;
 mod build;
 mod children;
 mod claims;
@@ -9,6 +11,7 @@ mod delete;
 mod dereference;
 mod disk;
 mod disruption;
+mod fencing;
 mod fields;
 mod findings;
 mod form;
@@ -16,6 +19,8 @@ mod identity;
 mod immutable;
 mod lineage;
 mod members;
+mod moving;
+mod nodes;
 mod observe;
 mod omission;
 mod outcome;
@@ -23,6 +28,7 @@ mod permissions;
 mod placement;
 mod progress;
 mod recovery;
+mod repair;
 mod restart;
 mod restore;
 mod retained;
@@ -30,12 +36,12 @@ mod scale;
 mod security;
 mod slot;
 mod status;
-mod storage_class;
 #[cfg(test)]
 mod tests;
 mod upgrade;
 mod validate;
 mod volume;
+mod warnings;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -57,10 +63,11 @@ use tokio::sync::watch;
 
 pub(crate) use self::build::{digest, mirror_secret_name, mounts_mirror_sources, owned_secret};
 use self::dereference::ObservedState;
+pub(crate) use self::nodes::{NodeCache, watch_forever as watch_nodes};
 pub(crate) use self::permissions::report_forbidden_namespaces;
 use self::volume::StrandedVolume;
 use crate::context::{Context, scoped_api};
-use crate::directory::QuorumState;
+use crate::directory::{Endpoints, QuorumState};
 use crate::triggers::ClusterWatch;
 use crate::{RECONCILE_TIMEOUT, access, apply, events, wait_for_stop};
 
@@ -96,6 +103,7 @@ pub(crate) async fn run(
     let client = &context.client;
     let namespace = &*clusters.namespace;
     let managed = || watcher::Config::default().labels(build::MANAGED_SELECTOR);
+    let node_changes = nodes::affected_clusters(&context.nodes, clusters.store.clone());
     Controller::for_stream(clusters.changes, clusters.store)
         .with_config(Config::default().concurrency(CONCURRENCY))
         .trigger_backoff(permissions::WatchBackoff)
@@ -117,7 +125,9 @@ pub(crate) async fn run(
             |claim| owning_cluster(&claim),
         )
         .reconcile_on(findings::changes(context.clone(), namespace.to_owned()))
+        .reconcile_on(fencing::failures(context.clone(), namespace.to_owned()))
         .reconcile_on(clusters.triggered)
+        .reconcile_on(node_changes)
         .graceful_shutdown_on(wait_for_stop(stopped))
         .run(reconcile, error_policy, context.clone())
         .for_each(async |outcome| {
@@ -178,8 +188,15 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
         apply::set_finalizer(&api, cluster, CLUSTER_FINALIZER, deletes_data).await?;
     }
 
-    let observed = dereference::dereference(context, cluster).await?;
     let key = (namespace, cluster.name_any());
+    // The previous operator may have died with a broker while the budget was open, and observing a
+    // dead broker takes seconds.
+    let has_peers = cluster.status.as_ref().is_some_and(|it| it.replicas > 1);
+    if has_peers && context.directory.get(&key) == Endpoints::Unknown {
+        disruption::close_budget(context, cluster).await?;
+    }
+    let mut observed = dereference::dereference(context, cluster).await?;
+    moving::update_claims(context, cluster, &mut observed).await?;
     if observed.is_foreign_cluster() {
         context.directory.mark_deleted(key.clone());
     } else {
@@ -214,9 +231,15 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
     let readiness_values = [readiness].into_iter().chain(&outcome.running_readiness);
     let is_unsettled =
         matches!(quorum, QuorumState::MissingSince(_)) || observed.stale_name().is_some();
+    // The end of a wait produces no event.
+    let is_waiting = new_status
+        .brokers
+        .iter()
+        .any(|it| it.fenced_since.is_some());
     let delay = readiness_values
         .filter_map(|readiness| requeue_delay(readiness, &observed))
         .chain(is_unsettled.then_some(REQUEUE_SHORT))
+        .chain(is_waiting.then_some(RETRY_AFTER))
         .fold(CHECK_INTERVAL.min(access::RESYNC_INTERVAL), Duration::min);
     Ok(Action::requeue(delay))
 }
@@ -226,12 +249,13 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
 /// a pod, claim or other child resource.
 fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Duration> {
     let is_serving = !observed.serving.is_empty();
-    // While no broker may be stopped, keep polling. The replicas of the groups topic catch up
-    // without producing an event, and the PodDisruptionBudget must be relaxed once they have.
+    // Keep polling while no broker may stop, or a drain depends on one that may. The replicas of the
+    // groups topic fall behind and catch up without an event, and the budget must follow them.
     let is_disruption_blocked = observed
         .quorum
         .as_ref()
-        .is_some_and(|quorum| !quorum.any_may_stop);
+        .is_some_and(|quorum| !quorum.any_may_stop)
+        || observed.slots.iter().any(budget::awaits_drain);
     match readiness {
         Readiness::Ready { .. } | Readiness::Stalled { .. } if is_disruption_blocked => {
             Some(RETRY_AFTER)

@@ -1,201 +1,132 @@
-//! Pure functions that summarise the state of a broker's pod in one human-readable sentence.
+//! Pure functions that say why a broker is not serving: the pod, its node, the cause and the remedy.
+
+mod claim;
+mod container;
+mod lifecycle;
+mod node;
+mod scheduling;
 
 use headwater_crds::{Readiness, Reason};
 use headwater_proto::internal::v1::BrokerState;
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
+pub(super) use self::node::node_state;
 use super::slot::Slot;
-use super::volume::StrandedVolume;
 
-/// Container waiting reasons that mean the image cannot be pulled. They persist until someone
-/// intervenes.
-const IMAGE_PULL_FAILURE_REASONS: [&str; 5] = [
-    "ErrImagePull",
-    "ImagePullBackOff",
-    "InvalidImageName",
-    "ErrImageNeverPull",
-    "ImageInspectError",
-];
-/// Time after the end of its grace period from which a pod counts as stuck.
-const STOP_OVERDUE_AFTER: SignedDuration = SignedDuration::from_secs(15);
-/// Maximum length of a failed broker's last log line in a condition.
-const LAST_LINE_CHARS_MAX: usize = 600;
+/// Maximum length of a text from Kubernetes or a broker in a condition.
+const QUOTE_CHARS_MAX: usize = 600;
+
+struct Problem {
+    reason: Reason,
+    message: String,
+    /// False for a step of a normal start or stop.
+    is_fault: bool,
+}
+
+impl Problem {
+    fn fault(reason: Reason, message: String) -> Problem {
+        Problem {
+            reason,
+            message,
+            is_fault: true,
+        }
+    }
+
+    fn waiting(message: String) -> Problem {
+        Problem {
+            reason: Reason::BrokerNotReady,
+            message,
+            is_fault: false,
+        }
+    }
+
+    fn into_readiness(self) -> Readiness {
+        Readiness::Reconciling {
+            reason: self.reason,
+            message: self.message,
+        }
+    }
+}
 
 /// Returns the most severe reason why a broker is not serving, or `None` if all are serving. A
-/// failure ranks above a broker that is merely starting or waiting to join.
+/// fault ranks above a broker that is merely starting or waiting to join, often because of that fault.
 pub(super) fn worst_blocker(slots: &[Slot]) -> Option<Readiness> {
-    slots
-        .iter()
-        .filter_map(blocker)
-        .min_by_key(|readiness| match readiness.reason() {
-            Reason::Forming => 2,
-            Reason::BrokerNotReady => 1,
-            _ => 0,
-        })
+    let problems = slots.iter().filter_map(problem);
+    let worst = problems.min_by_key(|problem| match problem.reason {
+        Reason::Forming => 3,
+        Reason::BrokerNotReady if !problem.is_fault => 2,
+        Reason::BrokerNotReady => 1,
+        _ => 0,
+    });
+    worst.map(Problem::into_readiness)
 }
 
 /// Returns the reason that the broker is not serving, or `None` if it is.
 pub(super) fn blocker(slot: &Slot) -> Option<Readiness> {
-    let reconciling = |reason, message: String| Some(Readiness::Reconciling { reason, message });
-    let name = &slot.name;
+    problem(slot).map(Problem::into_readiness)
+}
+
+/// Like [`blocker`], but `None` for a broker that starts or stops normally.
+pub(super) fn fault(slot: &Slot) -> Option<String> {
+    let fault = problem(slot).filter(|problem| problem.is_fault)?;
+    Some(fault.message)
+}
+
+fn problem(slot: &Slot) -> Option<Problem> {
     let Some(pod) = &slot.pod else {
-        if let Some(error) = &slot.creation_error {
-            return reconciling(
-                Reason::PodRejected,
-                format!("pod {name} cannot be created: {error}"),
-            );
-        }
-        return reconciling(
-            Reason::BrokerNotReady,
-            format!("waiting for the StatefulSet to create pod {name}"),
-        );
+        return Some(lifecycle::missing(slot));
     };
-    if let Some(deadline) = &pod.metadata.deletion_timestamp {
-        let is_overdue = Timestamp::now().duration_since(deadline.0) > STOP_OVERDUE_AFTER;
-        let message = if is_overdue {
-            format!(
-                "pod {name} does not stop; if its node is permanently lost, delete the Node to release the pod"
-            )
-        } else {
-            format!("pod {name} is stopping")
-        };
-        return reconciling(Reason::BrokerNotReady, message);
-    }
-    if let Some(condition) = slot.unschedulable() {
-        let message = condition.message.as_deref().unwrap_or_default();
-        if let Some(stranded) = &slot.stranded {
-            let next_step = match stranded {
-                StrandedVolume::LostWithNode => "Its volume was bound to that node, so the broker is replaced after \
-                     spec.replaceAfterSeconds, provided that all other brokers and all partitions are available"
-                    .to_owned(),
-                StrandedVolume::Kept(cause) => format!("Its {cause}. Add a node that can mount it"),
-            };
-            let message = format!(
-                "pod {name} has lost its node: {message}. {next_step}. To abandon the volume and \
-                 replace the broker now, delete its claim and its pod"
-            );
-            return reconciling(Reason::Unschedulable, message);
-        }
-        return reconciling(
-            Reason::Unschedulable,
-            format!(
-                "pod {name} cannot be scheduled: {message}. Free up or add nodes, or change \
-                 spec.resources, spec.pod or spec.storage"
-            ),
-        );
-    }
-    if let Some((reason, message)) = slot.container().and_then(fault) {
-        return reconciling(reason, format!("pod {name}: {message}"));
-    }
-    if let Some((reason, message)) = injected_fault(pod).filter(|_| !slot.is_ready()) {
-        return reconciling(reason, format!("pod {name}: {message}"));
-    }
-    match (&slot.broker, &slot.describe_error) {
+    node::problem(slot)
+        .or_else(|| lifecycle::stopping(slot, pod))
+        .or_else(|| scheduling::problem(slot, pod))
+        .or_else(|| container::problem(slot, pod))
+        .or_else(|| broker_problem(slot))
+}
+
+/// Describes the broker of a pod with which Kubernetes reports no problem.
+fn broker_problem(slot: &Slot) -> Option<Problem> {
+    let subject = locate(slot);
+    let state = match (&slot.broker, &slot.describe_error) {
         (Some(broker), _) => match broker.state() {
-            BrokerState::Serving if slot.is_ready() => None,
-            BrokerState::Serving => reconciling(
-                Reason::BrokerNotReady,
-                format!("pod {name} is serving; waiting for its readiness probe"),
-            ),
-            BrokerState::Unformed => reconciling(
-                Reason::Forming,
-                format!("pod {name} is waiting to form or join a cluster"),
-            ),
-            BrokerState::Draining => {
-                reconciling(Reason::BrokerNotReady, format!("pod {name} is stopping"))
+            BrokerState::Serving if slot.is_ready() => return None,
+            BrokerState::Serving => "is serving; waiting for its readiness probe",
+            BrokerState::Unformed => {
+                return Some(Problem {
+                    reason: Reason::Forming,
+                    ..Problem::waiting(format!("{subject} is waiting to form or join a cluster"))
+                });
             }
-            BrokerState::Opening | BrokerState::Unspecified => reconciling(
-                Reason::BrokerNotReady,
-                format!("pod {name} is opening its log"),
-            ),
+            BrokerState::Draining => "is stopping",
+            BrokerState::Opening | BrokerState::Unspecified => "is opening its log",
         },
-        (None, Some(error)) => reconciling(
-            Reason::BrokerNotReady,
-            format!("pod {name} is running, but the operator cannot query it: {error}"),
-        ),
-        (None, None) => reconciling(Reason::BrokerNotReady, format!("pod {name} is starting")),
-    }
-}
-
-/// Describes a failing container that an admission webhook has added.
-fn injected_fault(pod: &Pod) -> Option<(Reason, String)> {
-    let status = pod.status.as_ref()?;
-    let containers = [&status.init_container_statuses, &status.container_statuses];
-    containers
-        .into_iter()
-        .flatten()
-        .flatten()
-        .find_map(|container| {
-            let (reason, _) = fault(container)?;
-            let name = &container.name;
-            Some((
-                reason,
-                format!(
-                    "the injected container {name} is failing; `kubectl describe pod` shows why"
-                ),
-            ))
-        })
-}
-
-/// Returns the reason that a container is failing to run, if any.
-fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
-    let state = container.state.as_ref()?;
-    let describe_exit = |terminated: &k8s_openapi::api::core::v1::ContainerStateTerminated| {
-        let last_line = last_log_line(terminated.message.as_deref().unwrap_or_default());
-        let code = terminated.exit_code;
-        let cause = match (last_line.as_str(), terminated.reason.as_deref()) {
-            (_, Some("OOMKilled")) => {
-                "out of memory; raise spec.resources.limits.memory".to_owned()
-            }
-            ("", _) => "`kubectl logs --previous` shows its log".to_owned(),
-            (last_line, _) => last_line.to_owned(),
-        };
-        format!("the broker exited with code {code}: {cause}")
+        (None, Some(error)) => {
+            let message = format!(
+                "{subject} is running, but the operator cannot query it: {error}. If it lasts, \
+                 check that the node is up and that the operator can reach port {}",
+                super::dereference::INTERNAL_PORT
+            );
+            return Some(Problem::fault(Reason::BrokerNotReady, message));
+        }
+        (None, None) if slot.node_name().is_none() && slot.container().is_none() => {
+            "is waiting for the scheduler or for its volume"
+        }
+        (None, None) => "is starting",
     };
-    if let Some(terminated) = state
-        .terminated
-        .as_ref()
-        .filter(|terminated| terminated.exit_code != 0)
-    {
-        return Some((Reason::BrokerFailing, describe_exit(terminated)));
-    }
-    let waiting = state.waiting.as_ref()?;
-    let reason = waiting.reason.as_deref().unwrap_or_default();
-    let message = waiting.message.as_deref().unwrap_or_default();
-    if IMAGE_PULL_FAILURE_REASONS.contains(&reason) {
-        let image = &container.image;
-        let message = format!(
-            "the image {image} cannot be pulled ({reason}: {message}); correct spec.image, or \
-             load the image onto the nodes"
-        );
-        return Some((Reason::ImagePullFailed, message));
-    }
-    let last = container
-        .last_state
-        .as_ref()
-        .and_then(|last| last.terminated.as_ref());
-    match (reason, last) {
-        ("CrashLoopBackOff", Some(last)) => Some((Reason::BrokerFailing, describe_exit(last))),
-        (
-            "CrashLoopBackOff"
-            | "CreateContainerConfigError"
-            | "CreateContainerError"
-            | "RunContainerError",
-            _,
-        ) => Some((Reason::BrokerFailing, format!("{reason}: {message}"))),
-        _ => None,
+    Some(Problem::waiting(format!("{subject} {state}")))
+}
+
+/// Names a pod, and its node if it has one.
+fn locate(slot: &Slot) -> String {
+    match slot.node_name() {
+        Some(node) => format!("pod {} on node {node}", slot.name),
+        None => format!("pod {}", slot.name),
     }
 }
 
-/// Returns the last non-empty line of a broker's termination message.
-fn last_log_line(log: &str) -> String {
-    log.lines()
-        .rev()
-        .find(|line| !line.trim().is_empty())
-        .unwrap_or_default()
-        .trim()
-        .chars()
-        .take(LAST_LINE_CHARS_MAX)
-        .collect()
+/// Prepares another program's text for use inside a sentence.
+fn quote(text: &str) -> String {
+    let text = text.trim().trim_end_matches('.');
+    match text.char_indices().nth(QUOTE_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
 }

@@ -4,10 +4,8 @@ use headwater_crds::{Readiness, Reason};
 
 pub(super) struct Outcome {
     pub(super) readiness: Readiness,
-    /// The reason that `readiness` had before the result of resizing the disks, or a blocked
-    /// change, was merged into it. The disruption budget update uses it to tell whether an eviction
-    /// is in progress.
-    pub(super) restart_reason: Reason,
+    /// Whether the operator has tried to evict a pod, and has set the disruption budget for that.
+    pub(super) is_evicting: bool,
     /// The image and version to record in the status as the defaults for when the spec sets
     /// neither. `None` keeps the previous ones.
     pub(super) pinned_image: Option<PinnedImage>,
@@ -31,7 +29,7 @@ impl Outcome {
     /// Creates an outcome that changes only the conditions.
     pub(super) fn from_readiness(readiness: Readiness) -> Outcome {
         Outcome {
-            restart_reason: readiness.reason(),
+            is_evicting: false,
             readiness,
             pinned_image: None,
             balanced_over: None,

@@ -1,29 +1,42 @@
-//! The finding that a majority of the brokers share one node or zone.
+//! The findings about the nodes and racks of the brokers.
 
 use std::collections::BTreeMap;
 
-use headwater_crds::{Cluster, Finding, Severity};
-use k8s_openapi::api::core::v1;
-use kube::api::{Api, ApiResource, DynamicObject, ListParams};
+use headwater_crds::{Cluster, Finding, REPLACE_ANNOTATION, Severity};
 
-use super::build::ZONE_LABEL;
-use super::slot::{Node, Slot};
-use crate::context::Context;
+use super::dereference::ObservedState;
+use super::moving;
+use super::slot::Slot;
 
-/// Returns the API for Nodes. It is untyped, because only their metadata is read.
-pub(super) fn nodes_api(context: &Context) -> Api<DynamicObject> {
-    Api::all_with(context.client.clone(), &ApiResource::erase::<v1::Node>(&()))
+/// Reports the brokers whose node lacks the label that the spec names. The default label is not
+/// reported, because many small installations have no zones.
+pub(super) fn missing_label_finding(
+    cluster: &Cluster,
+    observed: &ObservedState,
+) -> Option<Finding> {
+    let label = cluster.spec.rack_label.as_ref()?;
+    let nodes = observed.slots.iter().filter_map(|slot| slot.node.found());
+    let unlabelled = nodes.filter(|node| !node.labels.contains_key(label));
+    let mut names: Vec<&str> = unlabelled.map(|node| &*node.name).collect();
+    names.sort_unstable();
+    names.dedup();
+    (!names.is_empty()).then(|| Finding {
+        severity: Severity::Warning,
+        reason: Finding::RACK_LABEL_MISSING.to_owned(),
+        subject: format!("node {}", names.join(", ")),
+        message: format!(
+            "these nodes lack the label {label}, so their brokers keep their last rack or have none; \
+             the replicas of a partition may share a rack"
+        ),
+        remedy: "label the nodes, or correct spec.rackLabel".to_owned(),
+    })
 }
 
-/// Returns the placement finding, if any. A shared node takes precedence over the shared zone that
-/// it implies.
-pub(super) async fn finding(
-    context: &Context,
-    cluster: &Cluster,
-    slots: &[Slot],
-) -> Option<Finding> {
+/// Reports a majority of the brokers on one node or in one zone. A shared node takes precedence over
+/// the shared zone that it implies.
+pub(super) fn finding(cluster: &Cluster, observed: &ObservedState) -> Option<Finding> {
     let exists = |slot: &&Slot| slot.pod.is_some() || slot.last_status.joined;
-    let brokers: Vec<&Slot> = slots.iter().filter(exists).collect();
+    let brokers: Vec<&Slot> = observed.slots.iter().filter(exists).collect();
     let warning = |reason: &str, domain: &str, (name, pods): (&String, Vec<&str>)| Finding {
         severity: Severity::Warning,
         reason: reason.to_owned(),
@@ -37,8 +50,8 @@ pub(super) async fn finding(
         ),
         remedy: format!(
             "provide at least 3 {domain}s that the pods may use, then delete one of these pods at a time \
-             and wait for Ready; a pod whose volume is bound to the {domain} moves only if its claim is \
-             deleted too, which is safe for topics with replicas on other brokers"
+             and wait for Ready; if its volume is bound to the {domain}, annotate the pod with \
+             {REPLACE_ANNOTATION}=true instead, which keeps all copies"
         ),
     };
     if let Some(shared) = majority_domain(&brokers, node_of) {
@@ -46,8 +59,11 @@ pub(super) async fn finding(
     }
     let (zone, pods) = majority_domain(&brokers, zone_of)?;
     let mut zones = brokers.iter().filter_map(|slot| zone_of(slot));
-    let has_alternative_zone =
-        zones.any(|other| other != zone) || has_other_zone(context, cluster, zone).await;
+    let has_alternative_zone = zones.any(|other| other != zone)
+        || observed
+            .nodes
+            .found()
+            .is_some_and(|it| moving::allows_other_rack(cluster, it, zone));
     has_alternative_zone.then(|| warning(Finding::MAJORITY_IN_ONE_ZONE, "zone", (zone, pods)))
 }
 
@@ -56,14 +72,11 @@ pub(super) async fn finding(
 fn node_of(slot: &Slot) -> Option<&String> {
     slot.node_name()
         .or(slot.last_status.node.as_ref())
-        .filter(|_| slot.node != Node::Deleted)
+        .filter(|_| !slot.node.is_absent())
 }
 
 fn zone_of(slot: &Slot) -> Option<&String> {
-    match &slot.node {
-        Node::InZone(zone) => Some(zone),
-        Node::Unknown | Node::Deleted => None,
-    }
+    slot.zone.as_ref()
 }
 
 /// Returns the failure domain that holds more than half of the brokers, and at least two, with the
@@ -83,29 +96,19 @@ fn majority_domain<'a>(
         .find(|(_, pods)| pods.len() > 1 && 2 * pods.len() > brokers.len())
 }
 
-/// Returns whether a node outside `zone` matches `spec.pod.nodeSelector`. Returns false if nodes
-/// cannot be listed.
-async fn has_other_zone(context: &Context, cluster: &Cluster, zone: &str) -> bool {
-    let required = cluster.spec.pod.iter().flat_map(|pod| &pod.node_selector);
-    let mut selector = vec![format!("{ZONE_LABEL},{ZONE_LABEL}!={zone}")];
-    selector.extend(required.map(|(key, value)| format!("{key}={value}")));
-    let params = ListParams::default().labels(&selector.join(",")).limit(1);
-    nodes_api(context)
-        .list_metadata(&params)
-        .await
-        .is_ok_and(|nodes| !nodes.items.is_empty())
-}
-
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use headwater_crds::BrokerStatus;
-    use serde_json::json;
 
     use super::*;
+    use crate::cluster::build::ZONE_LABEL;
+    use crate::cluster::nodes::{Lookup, NodeInfo, Nodes};
     use crate::fake;
 
     /// The subject of the finding for brokers at `node` or `node@zone`.
-    async fn subject(brokers: &str, has_other_zone: bool) -> Option<String> {
+    fn subject(brokers: &str, has_other_zone: bool) -> Option<String> {
         let slot = |location: &str| {
             let (node, zone) = location.split_once('@').unzip();
             Slot {
@@ -114,21 +117,26 @@ mod tests {
                     node: Some(node.unwrap_or(location).to_owned()),
                     ..BrokerStatus::default()
                 },
-                node: zone.map_or(Node::Unknown, |zone| Node::InZone(zone.to_owned())),
+                zone: zone.map(str::to_owned),
                 ..Slot::default()
             }
         };
-        let slots: Vec<Slot> = brokers.split(' ').map(slot).collect();
-        let nodes = vec![json!({"metadata": {}}); usize::from(has_other_zone)];
-        let listed = (200, json!({"metadata": {}, "items": nodes}));
-        let context =
-            fake::context_with_client(fake::client(move |_| std::future::ready(listed.clone())));
-        let finding = finding(&context, &fake::deleted_cluster(), &slots).await;
+        let zone = if has_other_zone { "other" } else { "x" };
+        let node = NodeInfo {
+            labels: [(ZONE_LABEL.to_owned(), zone.to_owned())].into(),
+            ..NodeInfo::default()
+        };
+        let observed = ObservedState {
+            slots: brokers.split(' ').map(slot).collect(),
+            nodes: Lookup::Found(Arc::new(Nodes::from([(String::new(), Arc::new(node))]))),
+            ..ObservedState::default()
+        };
+        let finding = finding(&fake::deleted_cluster(), &observed);
         finding.map(|finding| finding.subject)
     }
 
-    #[tokio::test]
-    async fn a_majority_on_one_node_or_in_one_of_several_zones_is_reported() {
+    #[test]
+    fn a_majority_on_one_node_or_in_one_of_several_zones_is_reported() {
         for (brokers, has_other_zone, expected) in [
             ("a", true, None),
             ("a b c", false, None),
@@ -141,7 +149,7 @@ mod tests {
             ("a@x b@x c@x", true, Some("zone x")),
             ("a@x b@y c@y", false, Some("zone y")),
         ] {
-            let subject = subject(brokers, has_other_zone).await;
+            let subject = subject(brokers, has_other_zone);
             assert_eq!(subject.as_deref(), expected, "{brokers}");
         }
     }

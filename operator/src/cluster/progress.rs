@@ -1,11 +1,10 @@
-//! Pure functions that put the progress of a rollout, or of a move to another StorageClass, in front
-//! of its current step.
+//! Pure functions that put the progress of a rollout, or of a move, in front of its current step.
 
 use headwater_crds::{Cluster, Readiness, Reason, ready_reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::dereference::ObservedState;
-use super::{observe, restart, storage_class};
+use super::{moving, observe, restart};
 
 pub(super) fn describe(
     cluster: &Cluster,
@@ -20,24 +19,8 @@ pub(super) fn describe(
         reason,
         Reason::Restarting | Reason::BrokerNotReady | Reason::Replicating
     );
-    let outdated_count = storage_class::outdated_slots(cluster, observed).len() as i32;
-    if let (1.., Some(class)) = (outdated_count, &cluster.spec.storage.class_name) {
-        let is_routine = is_routine
-            || matches!(
-                reason,
-                Reason::Scaling | Reason::Replacing | Reason::Forming
-            );
-        let (total, moved) = (cluster.replicas(), cluster.replicas() - outdated_count);
-        return Readiness::Reconciling {
-            reason: if is_routine {
-                Reason::ChangingStorageClass
-            } else {
-                *reason
-            },
-            message: format!(
-                "{moved} of {total} brokers have moved to class {class}, which needs one spare pod; {message}"
-            ),
-        };
+    if let Some(moving) = moving::describe(cluster, observed, *reason, message) {
+        return moving;
     }
     let slots = restart::slots_of(set, observed);
     let previous = cluster

@@ -1,11 +1,12 @@
 //! Pure decision of which pod to restart next.
 
-use headwater_crds::{Readiness, Reason};
+use headwater_crds::{Cluster, REPLACE_ANNOTATION, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{Pod, PodSpec};
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
+use super::moving::{self, Horizon, Override};
 use super::slot::Slot;
 use super::{build, observe};
 
@@ -56,8 +57,8 @@ fn update_revision(set: &StatefulSet) -> Option<&String> {
 }
 
 /// Compares the pods with the last applied StatefulSet. Broken pods restart first and the quorum
-/// leader last.
-pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
+/// leader last. A pod is skipped if no node could take its successor.
+pub(super) fn plan(cluster: &Cluster, set: &StatefulSet, observed: &ObservedState) -> Step {
     let slots = slots_of(set, observed);
     let running: Vec<(&Slot, &Pod)> = slots
         .iter()
@@ -90,6 +91,13 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
         return evict(pod, "an empty volume".to_owned(), None);
     }
 
+    if let Some((_, pod)) = running
+        .iter()
+        .find(|(slot, _)| moving::has_served_request(slot))
+    {
+        return evict(pod, format!("the end of {REPLACE_ANNOTATION}"), None);
+    }
+
     let would_lose_volume = |slot: &Slot| slot.is_claim_terminating() && slot.node_name().is_some();
     if let Some((slot, _)) = running.iter().find(|(slot, _)| would_lose_volume(slot)) {
         return Step::Hold(report_claim_terminating(&slot.name));
@@ -119,9 +127,42 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
     let is_live = |slot: &Slot| {
         quorum.is_some_and(|quorum| slot.members(quorum).any(|member| !member.fenced))
     };
-    let needs_no_token = |slot: &Slot| slots.len() == 1 || !slot.is_ready() && !is_live(slot);
+    let is_down = |slot: &Slot| !slot.is_ready() && !is_live(slot);
+    let temporary = Override::plan(cluster, observed);
+    let mut blocked = None;
+    outdated.retain(|(slot, pod)| {
+        let is_down = is_down(slot);
+        if temporary
+            .as_ref()
+            .is_some_and(|it| !it.allows_restart(slot, is_down))
+        {
+            return false;
+        }
+        // A pod that is down anyway may as well wait for a cordoned node with the new template.
+        let horizon = if is_down {
+            Horizon::Eventually
+        } else {
+            Horizon::Now
+        };
+        let Some(obstacle) = moving::restart_obstacle(cluster, set, observed, slot, horizon) else {
+            return true;
+        };
+        blocked.get_or_insert_with(|| report_blocked(&slot.name, &obstacle));
+        // It returns with its last constraints, and with the image or configuration that may fix it.
+        is_down && is_failing(slot) && has_other_program(set, pod)
+    });
+    let needs_no_token = |slot: &Slot| slots.len() == 1 || is_down(slot);
     if let Some((_, pod)) = outdated.iter().find(|(slot, _)| needs_no_token(slot)) {
         return evict(pod, describe_change(set, pod), None);
+    }
+    // A move reports its own progress, and a broker that is down is more urgent.
+    if let Some(blocked) = blocked
+        && outdated.is_empty()
+        && slots.len() <= cluster.replicas() as usize
+        && observe::worst_blocker(slots).is_none()
+        && moving::outdated_slots(cluster, observed).is_empty()
+    {
+        return Step::Hold(blocked);
     }
     let Some(quorum) = quorum else {
         return Step::Nothing;
@@ -158,6 +199,13 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
     }
 }
 
+fn report_blocked(pod: &str, obstacle: &str) -> Readiness {
+    Readiness::Stalled {
+        reason: Reason::RestartBlocked,
+        message: format!("pod {pod} must restart to apply a change, but {obstacle}"),
+    }
+}
+
 fn report_claim_terminating(pod: &str) -> Readiness {
     Readiness::Stalled {
         reason: Reason::ClaimTerminating,
@@ -169,22 +217,23 @@ fn report_claim_terminating(pod: &str) -> Readiness {
     }
 }
 
+fn broker_image(pod: &Pod) -> Option<&String> {
+    let mut containers = pod.spec.as_ref()?.containers.iter();
+    let broker = containers.find(|it| it.name == build::BROKER_CONTAINER)?;
+    broker.image.as_ref()
+}
+
+/// Whether the template has another image or configuration than the pod.
+fn has_other_program(set: &StatefulSet, pod: &Pod) -> bool {
+    let configuration = pod.annotations().get(build::CONFIGURATION_ANNOTATION);
+    broker_image(pod) != build::image_of(set).as_ref()
+        || configuration != build::configuration_digest_of(set)
+}
+
 /// Describes how the new template differs from the pod.
 fn describe_change(set: &StatefulSet, pod: &Pod) -> String {
-    let image_of = |spec: Option<&PodSpec>| {
-        let mut containers = spec?.containers.iter();
-        containers
-            .find(|it| it.name == build::BROKER_CONTAINER)?
-            .image
-            .clone()
-    };
-    let new = set
-        .spec
-        .as_ref()
-        .and_then(|spec| spec.template.spec.as_ref());
-    let old = pod.spec.as_ref();
-    match (image_of(old), image_of(new)) {
-        (Some(old), Some(new)) if old != new => format!("image {new} instead of {old}"),
+    match (broker_image(pod), build::image_of(set)) {
+        (Some(old), Some(new)) if *old != new => format!("image {new} instead of {old}"),
         _ => "a changed configuration or pod".to_owned(),
     }
 }

@@ -1,12 +1,13 @@
 //! Executes the decisions of `members.rs`.
 
+use std::collections::VecDeque;
+
 use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
-    JoinClusterRequest, Member, Rebalance, Replace, ScaleIn, SetRack,
+    JoinClusterRequest, Member, Rebalance, Repair, Replace, ScaleIn, SetRack,
 };
 use headwater_settings::reason::Reason as BrokerReason;
-use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
@@ -66,18 +67,23 @@ pub(super) async fn scale(
     let Some(endpoint) = observed.serving.first() else {
         return Ok(scaled);
     };
-    for step in members::plan(cluster, observed, Timestamp::now()) {
+    let now = crate::clock::now();
+    let mut steps = VecDeque::from(members::plan(cluster, observed, now));
+    while let Some(step) = steps.pop_front() {
         let (reason, event, message) = describe_step(&step);
         if step.removes_unrecorded_member(&observed.slots) {
             scaled.applied = Some(Readiness::Reconciling { reason, message });
             continue;
         }
         if let Err(error) = send_step(context, cluster, observed, endpoint, &step).await {
+            if matches!(step, Step::Repair(_)) && error.has_reason(BrokerReason::LimitExceeded) {
+                steps.extend(members::plan_without_space(cluster, observed, now));
+            }
             scaled.rejected = Some(rejection_readiness(&step, &error));
             continue;
         }
         match step {
-            Step::Abandon(..) | Step::Replace { new: None, .. } => {
+            Step::Abandon(..) | Step::Repair(_) | Step::Replace { new: None, .. } => {
                 events::warning(context, cluster, event, message.clone()).await;
             }
             _ => events::normal(context, cluster, event, message.clone()).await,
@@ -122,10 +128,13 @@ async fn send_step(
         Step::Replace { old, new } => replace(old, *new, true),
         // The claim is deleted next, so it must hold no last copy.
         Step::Abandon(_, old) => replace(old, None, false),
-        Step::ChangeClass(member) => Change::ScaleIn(ScaleIn {
+        Step::Move { member, .. } => Change::ScaleIn(ScaleIn {
             broker_ids: vec![member.broker_id],
         }),
         Step::ScaleIn(members) => Change::ScaleIn(ScaleIn {
+            broker_ids: members.iter().map(|member| member.broker_id).collect(),
+        }),
+        Step::Repair(members) => Change::Repair(Repair {
             broker_ids: members.iter().map(|member| member.broker_id).collect(),
         }),
         Step::CancelRemoval(member) => Change::Keep(member.broker_id),
@@ -207,6 +216,17 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
                 slot.name, old.broker_id
             ),
         ),
+        Step::Repair(members) => {
+            let pods: Vec<&str> = members.iter().map(|member| &*member.node_name).collect();
+            (
+                Reason::Replicating,
+                "Repairing",
+                format!(
+                    "copying the partitions of {} to other brokers; no volume is deleted",
+                    pods.join(", ")
+                ),
+            )
+        }
         Step::ScaleIn(members) => {
             let pods: Vec<&str> = members.iter().map(|member| &*member.node_name).collect();
             (
@@ -215,9 +235,16 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
                 format!("moving partitions off {}", pods.join(", ")),
             )
         }
-        Step::ChangeClass(member) => (
+        Step::Move {
+            member,
+            changes_class,
+        } => (
             Reason::Replacing,
-            "ChangingStorageClass",
+            if *changes_class {
+                "ChangingStorageClass"
+            } else {
+                "MovingBroker"
+            },
             format!(
                 "moving partitions off pod {}, which then gets a new volume",
                 member.node_name
@@ -236,7 +263,7 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
         Step::SetRack(member, zone) => (
             Reason::Applying,
             "RackSet",
-            format!("pod {} is in zone {zone}", member.node_name),
+            format!("pod {} is in rack {zone}", member.node_name),
         ),
         Step::Rebalance(_) => (
             Reason::Replicating,
@@ -253,11 +280,19 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
 
 fn rejection_readiness(step: &Step<'_>, error: &BrokerError) -> Readiness {
     match (step, error) {
-        (Step::ScaleIn(_) | Step::ChangeClass(_), BrokerError::Rejected { .. }) => {
+        (Step::ScaleIn(_) | Step::Move { .. }, BrokerError::Rejected { .. }) => {
             Readiness::Stalled {
                 reason: Reason::ScaleInRefused,
                 message: format!(
                     "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
+                ),
+            }
+        }
+        (Step::Repair(_), _) if error.has_reason(BrokerReason::LimitExceeded) => {
+            Readiness::Reconciling {
+                reason: Reason::Replicating,
+                message: format!(
+                    "the repair cannot start: {error} (spec.replicas, spec.storage.size)"
                 ),
             }
         }

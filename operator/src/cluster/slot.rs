@@ -1,13 +1,19 @@
 //! One broker's position in the StatefulSet. Its ordinal is unrelated to the broker's id.
 
+use std::sync::Arc;
+
 use headwater_crds::BrokerStatus;
 use headwater_proto::internal::v1::{
     BrokerState, GetBrokerResponse, GetMembersResponse, Member, PlanRecoveryResponse,
 };
-use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod, PodCondition};
+use k8s_openapi::api::core::v1::{
+    ContainerStatus, NodeSelector, PersistentVolumeClaim, Pod, PodCondition,
+};
 
 use super::build::BROKER_CONTAINER;
+use super::nodes::{Lookup, NodeInfo, Nodes, VolumeInfo};
 use super::volume::StrandedVolume;
+use super::warnings::Warning;
 use crate::brokers::{BrokerEndpoint, BrokerError};
 
 /// A pod name and the objects and state associated with it.
@@ -20,7 +26,13 @@ pub(super) struct Slot {
     /// The entry in the Cluster's status for the broker on this claim, matched by UID.
     pub(super) last_status: BrokerStatus,
     /// The node on which the pod runs or last ran.
-    pub(super) node: Node,
+    pub(super) node: Lookup<Arc<NodeInfo>>,
+    /// The zone of that node. `None` in a cluster of one broker.
+    pub(super) zone: Option<String>,
+    /// The volume that is bound to the claim.
+    pub(super) volume: Lookup<VolumeInfo>,
+    /// All Nodes. The slots of a Cluster share one snapshot.
+    pub(super) nodes: Lookup<Arc<Nodes>>,
     /// The state of the volume, if the pod's node was deleted and the pod cannot be scheduled on
     /// another node.
     pub(super) stranded: Option<StrandedVolume>,
@@ -32,19 +44,11 @@ pub(super) struct Slot {
     pub(super) describe_error: Option<BrokerError>,
     /// The API server's reason for rejecting the pod, if it does not exist.
     pub(super) creation_error: Option<String>,
+    /// The latest warning about an unbound claim, or about a pod that has no containers yet.
+    pub(super) warning: Option<Warning>,
     /// The broker's response about a recovery, if it was asked. The inner value is `None` if it cannot
     /// be the survivor.
     pub(super) recovery_plan: Option<Option<PlanRecoveryResponse>>,
-}
-
-/// The result of looking up a node.
-#[derive(Default, PartialEq, Eq)]
-pub(super) enum Node {
-    /// The node was not looked up, or has no zone label.
-    #[default]
-    Unknown,
-    InZone(String),
-    Deleted,
 }
 
 impl Slot {
@@ -68,6 +72,11 @@ impl Slot {
 
     pub(super) fn node_name(&self) -> Option<&String> {
         self.pod.as_ref()?.spec.as_ref()?.node_name.as_ref()
+    }
+
+    /// Returns `None` if any node can mount the volume, and also if the volume is absent or unknown.
+    pub(super) fn volume_affinity(&self) -> Option<&NodeSelector> {
+        self.volume.found()?.affinity.as_ref()
     }
 
     pub(super) fn is_pod_terminating(&self) -> bool {
@@ -138,10 +147,11 @@ impl Slot {
         })
     }
 
-    /// Returns whether this is a new pod that cannot be scheduled yet. Its broker has never joined,
-    /// so the cluster does not depend on it.
+    /// Returns whether this is a new pod that cannot be created or scheduled yet. Its broker has
+    /// never joined, so the cluster does not depend on it.
     pub(super) fn is_pending_capacity(&self, quorum: &GetMembersResponse) -> bool {
-        self.unschedulable().is_some() && self.members(quorum).next().is_none()
+        let is_rejected = self.pod.is_none() && self.creation_error.is_some();
+        (is_rejected || self.unschedulable().is_some()) && self.members(quorum).next().is_none()
     }
 
     /// Returns whether the volume belongs to a broker that has permanently left the cluster.

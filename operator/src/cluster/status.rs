@@ -4,14 +4,17 @@ use headwater_crds::{
     BrokerStatus, Cluster, ClusterStatus, Readiness, internal_secret_name, set_conditions,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
 use super::outcome::Outcome;
-use super::slot::{Node, Slot};
-use super::{build, claims, findings, members, recovery, restart, restore, upgrade};
+use super::slot::Slot;
+use super::{
+    build, claims, findings, members, observe, placement, recovery, repair, restart, restore,
+    upgrade,
+};
 use crate::apply;
+use crate::brokers::BrokerError;
 
 /// Returns the status after a reconciliation.
 pub(super) fn status(
@@ -20,7 +23,7 @@ pub(super) fn status(
     outcome: &Outcome,
     observed: &ObservedState,
 ) -> ClusterStatus {
-    let now = Time(Timestamp::now());
+    let now = Time(crate::clock::now());
     let generation = cluster.metadata.generation;
     let mut conditions = old.conditions.clone();
     set_conditions(&mut conditions, &outcome.readiness, generation, &now);
@@ -28,6 +31,14 @@ pub(super) fn status(
     let pinned = outcome.pinned_image.as_ref();
     let count =
         |predicate: fn(&&Slot) -> bool| observed.slots.iter().filter(predicate).count() as i32;
+    // Kubernetes counts a dead node's pods as ready until it gives up on the node.
+    let is_up = |slot: &&Slot| {
+        let is_down = match &observed.quorum {
+            Some(quorum) => slot.member(quorum).is_some_and(|member| member.fenced),
+            None => matches!(slot.describe_error, Some(BrokerError::Unreachable(_))),
+        };
+        slot.is_ready() && !is_down
+    };
     // While a broker is leaving, `balanced_over` is cleared. A scale-in moves replicas, so even a
     // cancelled one must be followed by a rebalance.
     let is_leaving = observed
@@ -35,18 +46,25 @@ pub(super) fn status(
         .iter()
         .flat_map(|quorum| &quorum.members)
         .any(members::is_moving_out);
+    // A broker that returns after a repair has lost replicas, and gets its share again.
+    let is_unbalanced = is_leaving || repair::has_ended(observed);
     let mut findings = findings::from_brokers(old);
     if let Some(now) = &observed.findings {
         findings = findings::findings_to_publish(&findings, now.clone());
     }
     findings.extend(observed.placement_finding.clone());
+    findings.extend(placement::missing_label_finding(cluster, observed));
     findings.extend(members::unused_claim_finding(observed));
     let (ca_fingerprint, next_ca_fingerprint) = observed.certificates.ca_fingerprints();
     let recovery = recovery::propose(observed).map(|it| it.status());
+    let mut effective = cluster.clone();
+    if let (None, Some(spec)) = (&outcome.valid_spec, cluster.last_valid_spec()) {
+        effective.spec = spec;
+    }
     let mut brokers: Vec<BrokerStatus> = observed
         .slots
         .iter()
-        .filter_map(|slot| broker_status(slot, observed))
+        .filter_map(|slot| broker_status(&effective, slot, observed, &now))
         .collect();
     if let Some(recovery) = &recovery {
         // A recovery also retires intact brokers. They may hold records that the survivor lacks, so
@@ -97,13 +115,13 @@ pub(super) fn status(
             .map_or_else(|| old.pending_upgrade.clone(), upgrade::pending),
         tier: observed.bucket.clone(),
         replicas: count(|slot| slot.pod.is_some()),
-        ready_replicas: count(|slot| slot.is_ready()),
+        ready_replicas: observed.slots.iter().filter(is_up).count() as i32,
         selector: Some(build::selector(&name)),
         brokers,
         balanced_over: outcome
             .balanced_over
             .clone()
-            .or_else(|| old.balanced_over.clone().filter(|_| !is_leaving)),
+            .or_else(|| old.balanced_over.clone().filter(|_| !is_unbalanced)),
         last_valid_spec: outcome
             .valid_spec
             .clone()
@@ -125,7 +143,7 @@ pub(super) fn status(
 /// Returns the existing status with only the conditions updated.
 pub(super) fn with_readiness(cluster: &Cluster, readiness: &Readiness) -> ClusterStatus {
     let mut status = cluster.status.clone().unwrap_or_default();
-    let now = Time(Timestamp::now());
+    let now = Time(crate::clock::now());
     let generation = cluster.metadata.generation;
     set_conditions(&mut status.conditions, readiness, generation, &now);
     status
@@ -133,7 +151,12 @@ pub(super) fn with_readiness(cluster: &Cluster, readiness: &Readiness) -> Cluste
 
 /// Returns the status of a slot that has a pod or a claim. An unreachable broker keeps its last
 /// reported values.
-fn broker_status(slot: &Slot, observed: &ObservedState) -> Option<BrokerStatus> {
+fn broker_status(
+    cluster: &Cluster,
+    slot: &Slot,
+    observed: &ObservedState,
+    now: &Time,
+) -> Option<BrokerStatus> {
     if slot.pod.is_none() && slot.claim.is_none() {
         return None;
     }
@@ -143,13 +166,14 @@ fn broker_status(slot: &Slot, observed: &ObservedState) -> Option<BrokerStatus> 
         .quorum
         .as_ref()
         .is_some_and(|quorum| slot.member(quorum).is_some());
+    broker.removal_planned = members::is_removal_planned(cluster, observed, slot);
+    repair::waits::record(&mut broker, cluster, slot, observed, now.0);
     if let Some(node) = slot.node_name() {
         broker.node = Some(node.clone());
-        broker.zone = match &slot.node {
-            Node::InZone(zone) => Some(zone.clone()),
-            Node::Unknown | Node::Deleted => None,
-        };
+        broker.zone.clone_from(&slot.zone);
     }
+    broker.node_state = observe::node_state(slot);
+    broker.problem = observe::fault(slot);
     if let Some(claim) = &slot.claim {
         broker.claim = Some(claim.name_any());
         broker.claim_uid = claim.uid();

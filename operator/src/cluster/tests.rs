@@ -1,13 +1,18 @@
 //! Tests of validating a Cluster and building its children.
 
+mod budget;
 mod crashes;
 mod decisions;
 mod deleting;
 mod disk;
+mod lifecycle;
 mod members;
+mod moving;
 mod pods;
 mod recovery;
 mod rejected;
+mod remedies;
+mod repair;
 mod security;
 mod simulation;
 mod status;
@@ -19,6 +24,7 @@ mod world;
 use headwater_crds::{Cluster, ClusterStatus, Readiness, Reason};
 use serde_json::Value;
 
+use super::budget::Budget;
 use super::build;
 use super::dereference::{InternalSecret, ObservedState};
 use super::outcome::Outcome;
@@ -60,7 +66,7 @@ fn valid(cluster: &Cluster) -> ValidCluster {
 fn children(cluster: &Cluster) -> String {
     let valid = valid(cluster);
     let mut all = build::supporting_resources(cluster, &valid).unwrap();
-    all.push(serde_json::to_value(build::disruption_budget(cluster, 1)).unwrap());
+    all.push(serde_json::to_value(build::disruption_budget(cluster, &Budget::Closed)).unwrap());
     let size = &cluster.spec.storage.size.0;
     all.push(serde_json::to_value(build::stateful_set(cluster, &valid, size)).unwrap());
     let texts: Vec<String> = all

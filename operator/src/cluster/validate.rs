@@ -13,7 +13,7 @@ use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
 use super::security::rollout::{self, PodSecurity};
-use super::{build, immutable, members, omission, restore};
+use super::{build, immutable, members, moving, omission, restore};
 use crate::context::Settings;
 
 /// Default termination grace period, in which a broker transfers leadership, ends its streams and
@@ -232,6 +232,18 @@ fn check_reserved_names(cluster: &Cluster) -> Result<(), String> {
         {
             return Err(format!(
                 "spec.{field}.labels: {key} is set by the operator; remove it"
+            ));
+        }
+    }
+    for (field, annotations) in [
+        ("pod", &pod.annotations),
+        ("storage", &spec.storage.annotations),
+    ] {
+        let mut reserved = moving::RESERVED_ANNOTATIONS.into_iter();
+        if let Some(key) = reserved.find(|key| annotations.contains_key(*key)) {
+            return Err(format!(
+                "spec.{field}.annotations: {key} would move every broker again and again; remove it, \
+                 and annotate one pod with `kubectl annotate` instead"
             ));
         }
     }
@@ -525,6 +537,7 @@ fn render_configuration(
             keys.insert("tier.credentials_dir", TIER_CREDENTIALS_DIR.to_owned());
         }
     }
+    keys.extend(super::balance::settings(spec)?);
     for (key, text) in &spec.config {
         if let Some(reason) = reserved_setting(key) {
             return Err(format!("spec.config cannot set {key}: {reason}; remove it"));

@@ -1,9 +1,10 @@
 //! Decides from a PersistentVolume's node affinity whether it was lost with a deleted node.
 
-use k8s_openapi::api::core::v1::{NodeSelectorRequirement, NodeSelectorTerm, PersistentVolume};
+use k8s_openapi::api::core::v1::{Node, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm};
 use kube::api::{Api, ListParams};
 
-use super::{build, placement};
+use super::build;
+use super::nodes::{Lookup, VolumeInfo};
 use crate::context::Context;
 
 /// A topology key that contains one of these words denotes a group of nodes, even if its value
@@ -30,15 +31,18 @@ enum Host<'a> {
 
 /// Classifies a volume that was last mounted on the deleted `node`. In case of doubt, the volume is
 /// kept.
-pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> StrandedVolume {
-    let kept =
-        |why: String| StrandedVolume::Kept(format!("volume {volume} is kept, because {why}"));
-    let volumes: Api<PersistentVolume> = Api::all(context.client.clone());
-    let volume = match volumes.get(volume).await {
-        Ok(volume) => volume,
-        Err(error) => return kept(describe_failure("get persistentvolumes", &error)),
+pub(super) async fn classify(
+    context: &Context,
+    (name, volume): (&str, &Lookup<VolumeInfo>),
+    node: &str,
+) -> StrandedVolume {
+    let kept = |why: String| StrandedVolume::Kept(format!("volume {name} is kept, because {why}"));
+    let affinity = match volume {
+        Lookup::Found(volume) => volume.affinity.as_ref(),
+        Lookup::Absent => return kept("its PersistentVolume does not exist".to_owned()),
+        Lookup::Unknown(why) => return kept(why.clone()),
     };
-    let (key, value) = match sole_host(&volume, node) {
+    let (key, value) = match affinity.and_then(|affinity| sole_host(affinity, node)) {
         Some(Host::ByName) => return StrandedVolume::LostWithNode,
         Some(Host::ByLabel(key, value)) => (key, value),
         None => {
@@ -48,30 +52,22 @@ pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Str
         }
     };
     // The same machine may have registered again as a Node with another name, so look for a node
-    // with the label.
+    // with the label. The cache could lag, so ask the API server.
     let labelled = ListParams::default().labels(&format!("{key}={value}"));
-    match placement::nodes_api(context).list_metadata(&labelled).await {
-        Ok(nodes) if nodes.items.is_empty() => StrandedVolume::LostWithNode,
-        Ok(_) => kept(format!("another node has its label {key}={value}")),
-        Err(error) => kept(describe_failure("list nodes", &error)),
-    }
-}
-
-fn describe_failure(request: &str, error: &kube::Error) -> String {
-    match error {
-        kube::Error::Api(status) if status.code == 403 => {
-            format!("the operator lacks permission to {request}")
-        }
-        kube::Error::Api(status) => format!("the operator failed to {request}: {}", status.message),
-        error => format!("the operator failed to {request}: {error}"),
+    let nodes: Api<Node> = Api::all(context.client.clone());
+    let first = nodes.list_metadata(&labelled).await;
+    let first = first.map(|nodes| nodes.into_iter().next());
+    match Lookup::from_response("list nodes", first) {
+        Lookup::Absent => StrandedVolume::LostWithNode,
+        Lookup::Found(_) => kept(format!("another node has its label {key}={value}")),
+        Lookup::Unknown(why) => kept(why),
     }
 }
 
 /// Returns the only host that can mount the volume, if there is one. The node affinity's terms are
 /// ORed, so all of them must select the same host.
-fn sole_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
-    let affinity = volume.spec.as_ref()?.node_affinity.as_ref()?;
-    let terms = affinity.required.as_ref()?.node_selector_terms.iter();
+fn sole_host<'a>(affinity: &'a NodeSelector, node: &str) -> Option<Host<'a>> {
+    let terms = affinity.node_selector_terms.iter();
     let mut hosts = terms.map(|term| host_of(term, node));
     let first = hosts.next()??;
     hosts
@@ -126,7 +122,8 @@ mod tests {
     }
 
     fn is_bound_to_host(terms: &[Value]) -> bool {
-        sole_host(&serde_json::from_value(volume(terms)).unwrap(), "n1").is_some()
+        let affinity = serde_json::from_value(json!({"nodeSelectorTerms": terms})).unwrap();
+        sole_host(&affinity, "n1").is_some()
     }
 
     #[test]
@@ -174,7 +171,10 @@ mod tests {
                     _ => (200, volume(&[term(&[(HOSTNAME, &["n1"])])])),
                 })
             });
-            match classify(&fake::context_with_client(client), "pv", "n1").await {
+            let context = fake::context_with_client(client);
+            let claim = serde_json::from_value(json!({"spec": {"volumeName": "pv"}})).unwrap();
+            let volume = crate::cluster::nodes::volume(&context, Some(&claim)).await;
+            match classify(&context, ("pv", &volume), "n1").await {
                 StrandedVolume::LostWithNode => "lost".to_owned(),
                 StrandedVolume::Kept(why) => why,
             }

@@ -12,17 +12,20 @@ use headwater_crds::{BROKERS_MAX, Cluster, admin_account_name};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, ServiceAccount};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{
+    LabelSelector, LabelSelectorRequirement, ObjectMeta,
+};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::{Resource as _, ResourceExt as _};
 use serde_json::Value;
 
 pub(super) use self::network::external_name;
 pub(super) use self::pod::BROKER_CONTAINER;
-pub(super) use self::pod::USER_ID;
+pub(super) use self::pod::{CONFIGURATION_ANNOTATION, USER_ID, pod_labels};
 pub(crate) use self::pod::{digest, mirror_secret_name, mounts_mirror_sources};
 pub(super) use self::spread::predates_anti_affinity;
 pub(super) use self::stateful_set::{claim_metadata, stateful_set};
+use super::budget::Budget;
 use super::validate::ValidCluster;
 use crate::secrets;
 
@@ -34,6 +37,8 @@ pub(super) const MANAGED_SELECTOR: &str = "app.kubernetes.io/managed-by=headwate
 pub(super) const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 /// Label with the host name of a node, which may differ from the name of the Node.
 pub(super) const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
+/// The StatefulSet controller sets this label on each pod.
+const POD_NAME_LABEL: &str = "statefulset.kubernetes.io/pod-name";
 /// Value of the `app.kubernetes.io/managed-by` label.
 const MANAGED_BY: &str = "headwater-operator";
 /// Name of the volume, and prefix of the claim's name.
@@ -222,15 +227,28 @@ fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
     }
 }
 
-/// Builds a PodDisruptionBudget that allows evictions until `max_unavailable` pods are unavailable.
-/// A pod that is not ready may always be evicted.
-pub(super) fn disruption_budget(cluster: &Cluster, max_unavailable: i32) -> PodDisruptionBudget {
+pub(super) fn disruption_budget(cluster: &Cluster, budget: &Budget) -> PodDisruptionBudget {
     let name = cluster.name_any();
+    let (max_unavailable, left_out) = match budget {
+        Budget::Closed => (0, None),
+        Budget::Only(pod) => (0, Some(pod)),
+        Budget::AnyOne { max_unavailable } => (*max_unavailable, None),
+    };
+    let left_out = left_out.map(|pod| LabelSelectorRequirement {
+        key: POD_NAME_LABEL.to_owned(),
+        operator: "NotIn".to_owned(),
+        values: Some(vec![pod.clone()]),
+    });
+    let selector = LabelSelector {
+        // Present even if empty, so that an expression that a user has added counts as drift.
+        match_expressions: Some(left_out.into_iter().collect()),
+        ..label_selector(&name)
+    };
     PodDisruptionBudget {
         metadata: metadata(cluster, &name),
         spec: Some(PodDisruptionBudgetSpec {
             max_unavailable: Some(IntOrString::Int(max_unavailable)),
-            selector: Some(label_selector(&name)),
+            selector: Some(selector),
             unhealthy_pod_eviction_policy: Some("AlwaysAllow".to_owned()),
             ..PodDisruptionBudgetSpec::default()
         }),
@@ -266,10 +284,7 @@ pub(super) fn retained_secret<'a>(
 /// Returns the configuration digest in a StatefulSet's pod template.
 pub(super) fn configuration_digest_of(set: &StatefulSet) -> Option<&String> {
     let metadata = set.spec.as_ref()?.template.metadata.as_ref()?;
-    metadata
-        .annotations
-        .as_ref()?
-        .get(pod::CONFIGURATION_ANNOTATION)
+    metadata.annotations.as_ref()?.get(CONFIGURATION_ANNOTATION)
 }
 
 /// Returns the memory limit in a StatefulSet's pod template.

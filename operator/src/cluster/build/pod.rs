@@ -12,6 +12,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use kube::ResourceExt as _;
 use sha2::{Digest as _, Sha256};
 
 use super::network::headless_name;
@@ -33,12 +34,17 @@ pub(in crate::cluster) const BROKER_CONTAINER: &str = "broker";
 pub(in crate::cluster) const USER_ID: i64 = 65532;
 /// Annotation with the configuration's digest, so that a configuration change also changes the pod
 /// template.
-pub(super) const CONFIGURATION_ANNOTATION: &str = "headwater.dev/configuration";
+pub(in crate::cluster) const CONFIGURATION_ANNOTATION: &str = "headwater.dev/configuration";
+
+pub(in crate::cluster) fn pod_labels(cluster: &Cluster) -> BTreeMap<String, String> {
+    let requested = cluster.spec.pod.iter().flat_map(|pod| pod.labels.clone());
+    requested
+        .chain(super::labels(&cluster.name_any()))
+        .collect()
+}
 
 pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSpec {
     let requested = cluster.spec.pod.clone().unwrap_or_default();
-    let mut labels = requested.labels.clone();
-    labels.extend(super::labels(&valid.name));
     let mut annotations = requested.annotations.clone();
     annotations.insert(
         CONFIGURATION_ANNOTATION.to_owned(),
@@ -52,10 +58,11 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
     } else {
         requested.affinity
     };
-    let constraints = constraints.unwrap_or_else(|| spread::constraints(&valid.name));
+    let constraints =
+        constraints.unwrap_or_else(|| spread::constraints(&valid.name, cluster.spec.rack_label()));
     let mut template = PodTemplateSpec {
         metadata: Some(ObjectMeta {
-            labels: Some(labels),
+            labels: Some(pod_labels(cluster)),
             annotations: Some(annotations),
             ..ObjectMeta::default()
         }),

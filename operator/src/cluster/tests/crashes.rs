@@ -4,7 +4,7 @@
 use headwater_core::ids::BrokerId;
 use serde_json::json;
 
-use super::world::{World, claim_path};
+use super::world::{World, claim_path, volume_path};
 
 const THREE_MEMBERS: &str = "demo-0=1@z0 demo-1=2@z1 demo-2=3@z2";
 const MEMBERS_AFTER_REPLACEMENT: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
@@ -23,7 +23,7 @@ pub(super) async fn crash_at_every_call(start: World, members: &str) -> Vec<Worl
         );
         assert_eq!(world.members(), members, "stopped after {call_limit} calls");
         assert!(
-            world.budget_allows_eviction() && world.quorum.members().leaders_displaced == 0,
+            world.admits_drain().await && world.quorum.members().leaders_displaced == 0,
             "stopped after {call_limit} calls"
         );
         final_states.push(world);
@@ -32,11 +32,16 @@ pub(super) async fn crash_at_every_call(start: World, members: &str) -> Vec<Worl
         }
     }
     assert!(final_states.len() > 10, "the operator made too few calls");
-    assert!(
-        final_states
-            .iter()
-            .all(|end| end.objects.keys().eq(final_states[0].objects.keys()))
-    );
+    // A volume's name is generated.
+    let named_objects = |world: &World| -> Vec<String> {
+        let paths = world.objects.keys().cloned();
+        paths
+            .filter(|it| !it.starts_with(&volume_path("")))
+            .collect()
+    };
+    for end in &final_states {
+        assert_eq!(named_objects(end), named_objects(&final_states[0]));
+    }
     final_states
 }
 
@@ -89,6 +94,7 @@ async fn exhaustive_recovers_from_a_crash_while_replacing_a_lost_volume() {
 #[ignore = "needs CPU time for a crash after every write"]
 async fn exhaustive_recovers_from_a_crash_while_replacing_a_lost_node() {
     let mut world = World::with_topic(3).await;
+    world.patch_spec(json!({"replaceAfterSeconds": 0}));
     world.lose_node("demo-1");
     crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;
 }

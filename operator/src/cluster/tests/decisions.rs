@@ -143,6 +143,7 @@ fn only_a_pod_with_an_outdated_template_is_evicted_by_its_uid() {
             ..Slot::default()
         }];
         restart::plan(
+            &super::cluster(super::MINIMAL),
             &set,
             &ObservedState {
                 slots,

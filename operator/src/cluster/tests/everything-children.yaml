@@ -216,8 +216,9 @@ metadata:
     name: demo
     uid: 6a1f0c5e-0000-4000-8000-000000000001
 spec:
-  maxUnavailable: 1
+  maxUnavailable: 0
   selector:
+    matchExpressions: []
     matchLabels:
       app.kubernetes.io/component: broker
       app.kubernetes.io/instance: demo

@@ -28,7 +28,7 @@ async fn a_broken_version_stops_one_broker_and_can_be_rolled_back() {
     let mut world = World::with_topic(3).await;
     world.patch_spec(json!({"version": "broken"}));
     assert_settles_with_same_members(&mut world, "ImagePullFailed").await;
-    assert!(!world.budget_allows_eviction());
+    assert!(!world.admits_drain().await);
     // While the first broker is down, a second broker's container restarts, so the quorum is lost.
     let status = world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"].take();
     assert_settles_with_same_members(&mut world, "QuorumLost").await;
@@ -44,11 +44,11 @@ async fn a_rollout_waits_for_replicas_and_can_be_paused() {
     world.quorum.is_replication_stuck = true;
     world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "Restarting").await;
-    assert!(!world.budget_allows_eviction());
+    assert!(!world.admits_drain().await);
     world.quorum.is_replication_stuck = false;
     world.patch_spec(json!({"paused": true}));
     assert_settles_with_same_members(&mut world, "Paused").await;
-    assert!(world.budget_allows_eviction());
+    assert!(world.admits_drain().await);
     assert_eq!(world.evicted_pods, ["demo-2"]);
 }
 
@@ -101,6 +101,7 @@ async fn a_last_replica_is_never_abandoned() {
     assert_eq!(volume.settle().await, "StorageLost");
     assert_eq!(volume.quorum.image.last_copies_on(BrokerId(1)).len(), 1);
     node.lose_node("demo-0");
+    node.patch_spec(json!({"replaceAfterSeconds": 0}));
     assert_settles_with_same_members(&mut node, "Unschedulable").await;
 }
 
@@ -119,6 +120,7 @@ async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
 #[tokio::test]
 async fn a_zonal_volume_is_kept_and_a_local_one_is_abandoned_with_a_warning() {
     let mut zonal = World::with_topic(3).await;
+    zonal.patch_spec(json!({"replaceAfterSeconds": 0}));
     let mut local = zonal.clone();
     zonal.lose_zone("demo-1");
     assert_settles_with_same_members(&mut zonal, "Unschedulable").await;
@@ -143,7 +145,7 @@ async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
     let mut world = World::with_topic(3).await;
     world.terminate(&claim_path("demo-2"));
     assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
-    assert!(!world.budget_allows_eviction());
+    assert!(!world.admits_drain().await);
     world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
     assert_eq!(world.evicted_pods, [""; 0]);
@@ -166,7 +168,7 @@ async fn a_new_pod_without_a_node_blocks_neither_drains_nor_restarts() {
     world.schedulable_pod_limit = Some(3);
     world.patch_spec(json!({"replicas": 4}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
-    assert!(world.budget_allows_eviction());
+    assert!(world.admits_drain().await);
     world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
     assert_eq!(world.evicted_pods, ["demo-3", "demo-2", "demo-1", "demo-0"]);
@@ -184,11 +186,12 @@ async fn a_broker_is_not_removed_until_the_status_records_that_it_joined() {
     smaller.patch_spec(json!({"replicas": 3}));
     class.patch_spec(json!({"replicas": 3, "storage": {"size": "1Gi", "className": "fast"}}));
     node.lose_node("demo-3");
+    node.patch_spec(json!({"replaceAfterSeconds": 0}));
     for mut world in [smaller, class, node] {
         world.settle().await;
         assert_eq!(world.members(), ready.members());
         world.frozen_status = None;
-        assert_eq!(world.settle().await, "Ready");
+        assert_eq!(world.wait(30).await, "Ready");
         assert_ne!(world.claim_storage("demo-3"), ready.claim_storage("demo-3"));
     }
 }
@@ -224,6 +227,8 @@ async fn a_surplus_claim_is_kept_and_reported_unless_its_broker_reports_an_empty
     world.schedulable_pod_limit = Some(4);
     world.objects.get_mut(SET).unwrap()["spec"]["replicas"] = json!(5);
     world.run_round();
+    // The claim of a pod that has no node gets a volume only from a class with immediate binding.
+    world.provision("demo-4", "node-4", world.volume_binding);
     assert!(world.has_intact_claim("demo-3"));
     assert_settles_with_same_members(&mut world, "Ready").await;
     assert!(!world.has_intact_claim("demo-3") && world.has_intact_claim("demo-4"));

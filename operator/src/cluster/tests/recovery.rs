@@ -42,7 +42,7 @@ async fn a_lost_last_copy_holds_up_only_its_topic() {
         world.message()
     );
     assert_eq!(in_sync_counts(&world, "orders"), [3; 3]);
-    assert!(world.budget_allows_eviction());
+    assert!(world.admits_drain().await);
 
     world.patch_spec(json!({"version": "9.9.9"}));
     world.lose_volume("demo-0");

@@ -46,9 +46,9 @@ async fn a_lost_volume_or_node_is_replaced() {
         for fault in [World::lose_volume, World::lose_node] {
             let mut world = rejected.clone();
             fault(&mut world, "demo-1");
-            assert_eq!(world.settle().await, reason);
+            assert_eq!(world.wait(1000).await, reason);
             assert_eq!(world.members(), MEMBERS_AFTER_REPLACEMENT, "{reason}");
-            assert!(world.budget_allows_eviction());
+            assert!(world.admits_drain().await);
         }
     }
 }

@@ -234,8 +234,9 @@ metadata:
     name: demo
     uid: 7c0d3c52-0000-4000-8000-000000000003
 spec:
-  maxUnavailable: 1
+  maxUnavailable: 0
   selector:
+    matchExpressions: []
     matchLabels:
       app.kubernetes.io/component: broker
       app.kubernetes.io/instance: demo

@@ -3,32 +3,23 @@
 //!
 //! `HEADWATER_SEED` selects one seed. `HEADWATER_EXHAUSTIVE=1` runs many more.
 
+mod nodes;
+
 use std::collections::BTreeSet;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{AdminState, Broker};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use k8s_openapi::jiff::Timestamp;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::world::{CLUSTER, World, claim_path, pod_path};
+use super::world::{World, claim_path, pod_path};
 
 const RECONCILIATIONS: usize = 150;
 const CLASSES: [&str; 2] = ["standard", "fast"];
 
-/// The operator renews this field by the wall clock. That extra call would shift all later faults of
-/// a seed, so the field is renewed exactly once, at the start.
-fn checked_at(world: &mut World) -> &mut Value {
-    &mut world.objects.get_mut(CLUSTER).unwrap()["status"]["checkedAt"]
-}
-
 fn nemesis(world: &mut World, random: &mut StdRng) {
-    if checked_at(world).is_string() {
-        *checked_at(world) = json!(Time(Timestamp::now()));
-    }
     let pod = format!("demo-{}", random.random_range(0..6));
     match random.random_range(0..250) {
         0..4 => world.crash(&pod),
@@ -113,9 +104,9 @@ fn delete_reported_claims(world: &mut World) {
     }
 }
 
-async fn run_seed(start: &World, seed: u64) {
-    let (mut world, mut random) = (start.clone(), StdRng::seed_from_u64(!seed));
-    *checked_at(&mut world) = Value::Null;
+async fn run_seed(mut world: World, seed: u64) {
+    let mut random = StdRng::seed_from_u64(!seed);
+    world.patch_spec(json!({"replaceAfterSeconds": 0}));
     world.run_with_faults(seed, RECONCILIATIONS, nemesis).await;
     let (replicas, class) = (
         random.random_range(3..=5),
@@ -128,13 +119,14 @@ async fn run_seed(start: &World, seed: u64) {
         "storage": {"size": "1Gi", "className": class},
     }));
     assert_eq!(
-        world.settle().await,
+        // A repair waits 30 s, whatever the spec says.
+        world.wait(60).await,
         "Ready",
         "{}; {}",
         world.message(),
         world.members()
     );
-    assert!(world.budget_allows_eviction());
+    assert!(world.admits_drain().await);
     delete_reported_claims(&mut world);
     let claims = world
         .objects
@@ -154,24 +146,36 @@ async fn run_seed(start: &World, seed: u64) {
     }
 }
 
-#[tokio::test]
-async fn no_fault_makes_the_operator_remove_what_the_quorum_needs() {
-    let mut start = World::with_topic(3).await;
-    start.quorum.create_groups_topic();
-    let seeds = match std::env::var("HEADWATER_SEED") {
-        Ok(seed) => seed.parse().map(|it| it..it + 1).unwrap(),
-        Err(_) if std::env::var_os("HEADWATER_EXHAUSTIVE").is_some() => 0..300,
-        Err(_) => 0..8,
+/// Runs seeds from 0, or from `HEADWATER_FIRST_SEED`, and names all that fail.
+pub(super) async fn run_seeds<F>(usual_count: u64, exhaustive_count: u64, run: impl Fn(u64) -> F)
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let number = |name| {
+        std::env::var(name)
+            .ok()
+            .map(|it| it.parse::<u64>().unwrap())
+    };
+    let first = number("HEADWATER_FIRST_SEED").unwrap_or(0);
+    let seeds = match number("HEADWATER_SEED") {
+        Some(seed) => seed..seed + 1,
+        None if std::env::var_os("HEADWATER_EXHAUSTIVE").is_some() => {
+            first..first + exhaustive_count
+        }
+        None => first..first + usual_count,
     };
     let mut failed = Vec::new();
     for seed in seeds {
-        let start = start.clone();
-        if tokio::spawn(async move { run_seed(&start, seed).await })
-            .await
-            .is_err()
-        {
+        if tokio::spawn(run(seed)).await.is_err() {
             failed.push(seed);
         }
     }
     assert!(failed.is_empty(), "repeat with HEADWATER_SEED: {failed:?}");
+}
+
+#[tokio::test]
+async fn no_fault_makes_the_operator_remove_what_the_quorum_needs() {
+    let mut start = World::with_topic(3).await;
+    start.quorum.create_groups_topic();
+    run_seeds(8, 300, |seed| run_seed(start.clone(), seed)).await;
 }

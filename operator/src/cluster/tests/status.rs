@@ -48,7 +48,7 @@ async fn a_rollout_shows_its_progress_and_waits_for_dns() {
         message.contains("1 of 3") && message.contains("DNS"),
         "{message}"
     );
-    assert!(!world.budget_allows_eviction());
+    assert!(!world.admits_drain().await);
     world.stale_names.clear();
     assert_eq!(world.settle().await, "Ready");
     assert_eq!(world.cluster().status.unwrap().updated_replicas, Some(3));

@@ -4,9 +4,13 @@
 mod brokers;
 mod connection;
 mod kubernetes;
+mod nodes;
+mod obstacles;
 mod quorum;
 mod safety;
+mod scheduler;
 mod security;
+mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,25 +20,34 @@ use headwater_core::metadata::Image;
 use headwater_crds::{Cluster, ready_reason};
 use headwater_proto::internal::v1::{Origin, RestoreState};
 use headwater_proto::v1::SecurityChange;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use self::connection::{Connection, Faults, Nemesis};
-use self::kubernetes::merge;
 pub(super) use self::kubernetes::{CLUSTER, SET, claim_path, pod_path};
+use self::kubernetes::{PODS_MAX, merge};
+use self::nodes::Outage;
+pub(super) use self::nodes::{NOT_READY_AFTER, node_path};
 use self::quorum::Quorum;
+pub(super) use self::scheduler::{Binding, volume_path};
 pub(super) use self::security::secret_path;
 use super::{MINIMAL, cluster, settings};
 use crate::cluster::reconcile_once;
 use crate::context::Context;
-use crate::fake;
 use crate::metrics::Metrics;
+use crate::{clock, fake};
 
 /// Maximum number of reconciliations. If the simulated state still changes after this many, the
 /// test fails as not converging.
 const ROUNDS_MAX: usize = 400;
+/// The longest time between two turns of a running operator. After three minutes without a turn, it
+/// would conclude that it was down.
+const TURN_SECONDS: i64 = 170;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct World {
+    /// The time for the operator and Kubernetes. It stands still unless a test moves it.
+    pub(super) now: Timestamp,
     /// The API server's objects, by path.
     pub(super) objects: BTreeMap<String, Value>,
     /// A broker's storage id is the UID of its claim.
@@ -58,6 +71,8 @@ pub(super) struct World {
     /// The topics that wait for compaction. While there are any, the cluster is below its level.
     pub(super) waiting_topics: Vec<String>,
     pub(super) is_login_required: bool,
+    /// The findings that each broker reports.
+    pub(super) findings: Vec<headwater_proto::v1::Finding>,
     /// The security changes, by owner.
     pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,
     /// If set, running pods keep the old contents of a Secret that has changed.
@@ -68,16 +83,25 @@ pub(super) struct World {
     mounted: BTreeMap<String, security::Mounted>,
     /// The volumes that belong to the cluster, including those of brokers that are still joining.
     formatted_volumes: BTreeSet<StorageId>,
-    /// The volumes that no node can mount.
-    stranded_volumes: BTreeSet<StorageId>,
+    /// Applies to volumes that are provisioned from now on.
+    pub(super) volume_binding: Binding,
+    /// Requests for paths with these prefixes are forbidden.
+    pub(super) forbidden_paths: Vec<String>,
+    pub(super) obstacles: obstacles::Obstacles,
+    /// The machines that are dead or cut off.
+    outages: BTreeMap<String, Outage>,
     restore: Option<RestoreState>,
     last_uid: u32,
 }
 
 impl World {
-    /// Creates a world with a Cluster that no operator has seen yet.
+    /// Creates a world with a Cluster that no operator has seen yet. Node `node-N` is in zone `zN`.
     pub(super) fn with_cluster(replicas: i32) -> World {
-        let mut world = World::default();
+        let mut world = World {
+            now: "2026-01-01T00:00:00Z".parse().unwrap(),
+            ..World::default()
+        };
+        world.set_nodes(&Vec::from_iter((0..PODS_MAX).map(|it| format!("z{it}"))));
         let mut declared = cluster(MINIMAL);
         declared.metadata.namespace = Some("headwater".to_owned());
         world.objects.insert(CLUSTER.to_owned(), json!(declared));
@@ -94,16 +118,30 @@ impl World {
     /// Like [`World::ready`], with a topic of up to three replicas.
     pub(super) async fn with_topic(replicas: i32) -> World {
         let mut world = World::ready(replicas).await;
-        let count = replicas as u32;
+        world.create_orders();
+        world
+    }
+
+    /// Like [`World::with_topic`], with one node for each entry of `zones`.
+    pub(super) async fn on_nodes(replicas: i32, zones: &[&str], binding: Binding) -> World {
+        let mut world = World::with_cluster(replicas);
+        world.set_nodes(zones);
+        world.volume_binding = binding;
+        assert_eq!(world.settle().await, "Ready");
+        world.create_orders();
+        world
+    }
+
+    /// Creates a topic of up to three replicas, with one partition for each broker.
+    pub(super) fn create_orders(&mut self) {
+        let count = self.quorum.image.brokers().count() as u32;
         let replicas_from = |first| {
             (first..first + count.min(3))
                 .map(|it| BrokerId(1 + it % count))
                 .collect()
         };
-        world
-            .quorum
+        self.quorum
             .create_topic("orders", (0..count).map(replicas_from).collect());
-        world
     }
 
     /// Patches the Cluster's spec.
@@ -142,6 +180,26 @@ impl World {
         self.run_operator(usize::MAX).await;
         let status = self.cluster().status.unwrap();
         ready_reason(&status.conditions).unwrap().to_owned()
+    }
+
+    /// Lets time pass while an operator runs, and returns the reason of the `Ready` condition.
+    pub(super) async fn wait(&mut self, seconds: i64) -> String {
+        for elapsed in (0..seconds).step_by(TURN_SECONDS as usize) {
+            self.settle().await;
+            self.advance(TURN_SECONDS.min(seconds - elapsed));
+        }
+        self.settle().await
+    }
+
+    /// Lets time pass while no operator runs.
+    pub(super) fn advance(&mut self, seconds: i64) {
+        self.run_round();
+        // The first step ends when a node that has just failed becomes NotReady.
+        let first = seconds.min(NOT_READY_AFTER);
+        for step in [first, seconds - first] {
+            self.now += SignedDuration::from_secs(step);
+            self.run_round();
+        }
     }
 
     /// Runs a new operator until nothing changes or it has made `calls` calls. Returns whether it
@@ -185,7 +243,10 @@ impl World {
     }
 
     pub(super) fn run_round(&mut self) {
+        self.run_node_controller();
         self.run_controllers();
+        self.run_scheduler();
+        self.start_containers();
         self.run_kubelets();
         self.run_brokers();
     }
@@ -232,10 +293,13 @@ impl Operator {
         &self,
     ) -> Option<Result<kube::runtime::controller::Action, crate::cluster::Error>> {
         self.connection.state.lock().unwrap().begin_reconciliation();
+        let connection = self.connection.clone();
+        let now = Box::new(move || connection.state.lock().unwrap().world.now);
+        let reconciliation = reconcile_once(&self.cached, &self.context);
         let result = tokio::select! {
             biased;
             () = self.connection.crashed.notified() => None,
-            result = reconcile_once(&self.cached, &self.context) => Some(result),
+            result = clock::SIMULATED.scope(now, reconciliation) => Some(result),
         };
         self.connection.state.lock().unwrap().run_round();
         result

@@ -53,7 +53,7 @@ pub(crate) struct Values {
     user_namespaces: Vec<String>,
     /// Rejects new Clusters without `spec.security`. Running ones are unaffected.
     require_security: bool,
-    /// Number of operator pods. One is active. A second one shortens failover.
+    /// Number of operator pods. One is active, and another takes over if its node fails.
     #[schemars(range(min = 0, max = 10))]
     replicas: i32,
     /// Log level: error, warn, info, debug or trace, or directives per module.
@@ -72,11 +72,11 @@ pub(crate) struct Values {
     resources: Object,
     /// Node selector of the chart's pods.
     node_selector: BTreeMap<String, String>,
-    /// Tolerations of the chart's pods.
+    /// Tolerations of the chart's pods. Unless they cover it, the pods leave a failed node after 10 s.
     tolerations: Vec<Object>,
-    /// Affinity of the chart's pods.
+    /// Affinity of the chart's pods. Empty: the operator's pods prefer separate zones.
     affinity: Object,
-    /// Topology spread constraints of the operator's pods.
+    /// Topology spread constraints of the operator's pods. Empty: they prefer separate nodes.
     topology_spread_constraints: Vec<Object>,
     /// PriorityClass of all pods of the chart.
     priority_class_name: String,
@@ -111,7 +111,7 @@ impl Default for Values {
             cluster_namespaces: Vec::new(),
             user_namespaces: Vec::new(),
             require_security: false,
-            replicas: 1,
+            replicas: 2,
             log_level: "info".to_owned(),
             log_format: LogFormat::Json,
             extra_env: Vec::new(),

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::connection::Connection;
-use super::kubernetes::PODS_MAX;
+use super::kubernetes::{PODS_MAX, set_condition};
 use super::quorum::Process;
 use super::{World, claim_path, pod_path};
 use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
@@ -42,9 +42,10 @@ impl World {
         ))
     }
 
-    /// Returns the broker that runs in a pod, whatever its volume holds.
+    /// Returns the broker that runs in a pod and can be reached, whatever its volume holds.
     pub(super) fn process(&self, pod: &str) -> Option<Process> {
-        let object = self.objects.get(&pod_path(pod))?;
+        let object = self.objects.get(&pod_path(pod));
+        let object = object.filter(|_| !self.is_silent(pod))?;
         let container = &object["status"]["containerStatuses"][0];
         container["state"]["running"].as_object()?;
         let (storage, uid) = (
@@ -75,14 +76,20 @@ impl World {
                 "False"
             };
             let pod = self.objects.get_mut(&pod_path(&process.pod)).unwrap();
-            pod["status"]["conditions"] = json!([{"type": "Ready", "status": status}]);
+            set_condition(pod, json!({"type": "Ready", "status": status}), self.now);
         }
         self.quorum.run_round(&processes);
     }
 
     fn reach(&self, endpoint: &BrokerEndpoint) -> Result<Process, BrokerError> {
-        self.process(pod_of(endpoint))
-            .ok_or(BrokerError::Unreachable("connection refused".to_owned()))
+        let pod = pod_of(endpoint);
+        let cause = if self.is_silent(pod) {
+            "no response"
+        } else {
+            "connection refused"
+        };
+        self.process(pod)
+            .ok_or(BrokerError::Unreachable(cause.to_owned()))
     }
 
     fn describe(&self, process: &Process) -> GetBrokerResponse {
@@ -293,7 +300,12 @@ impl Brokers for Connection {
     fn members(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetMembersResponse> {
         self.call_with_state(false, |state| {
             state.world.reach(endpoint)?;
-            Ok(state.lagging_quorum().members())
+            let mut response = state.lagging_quorum().members();
+            if state.world.has_old_brokers {
+                response.replication_factor_max = 0;
+                response.members.iter_mut().for_each(|it| it.repair = None);
+            }
+            Ok(response)
         })
     }
 
@@ -310,7 +322,7 @@ impl Brokers for Connection {
     }
 
     fn findings(&self, _: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>> {
-        self.call(false, |_| Ok(Vec::new()))
+        self.call(false, |world| Ok(world.findings.clone()))
     }
 
     fn upgrade_cluster(

@@ -30,6 +30,7 @@ pub(in crate::cluster) struct Quorum {
     pub(in crate::cluster) voters: BTreeSet<BrokerId>,
     pub(in crate::cluster) leader: Option<BrokerId>,
     pub(in crate::cluster) is_replication_stuck: bool,
+    pub(in crate::cluster) lacks_space_for_repair: bool,
     /// The followers that were live and out of sync in the previous round, with the leader.
     catching_up: BTreeSet<(BrokerId, BrokerId)>,
 }
@@ -82,6 +83,13 @@ impl Quorum {
             reason: error.reason().name().to_owned(),
             message: error.to_string(),
         };
+        if self.lacks_space_for_repair && matches!(change, Change::Repair(_)) {
+            return Err(rejected(Rejected::LimitExceeded {
+                what: "bytes".into(),
+                limit: 0,
+                remedy: "add a broker".into(),
+            }));
+        }
         let commands = match MemberChange::parse(change, 0).unwrap() {
             MemberChange::Command(command) => vec![*command],
             MemberChange::Operation(operation) => {

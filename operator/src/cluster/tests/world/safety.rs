@@ -64,9 +64,8 @@ impl World {
 
     fn check_claim_deletion(&self, uid: &Value) {
         let storage = super::brokers::storage_of(uid);
-        let is_given_up = |it: &Broker| {
-            it.admin_state == AdminState::Leaving && self.stranded_volumes.contains(&storage)
-        };
+        let is_given_up =
+            |it: &Broker| it.admin_state == AdminState::Leaving && self.is_stranded(&it.node_name);
         if let Some(broker) = self.quorum.broker_on(storage) {
             assert!(
                 is_given_up(broker),
@@ -78,6 +77,11 @@ impl World {
                 [],
                 "the claim has last copies"
             );
+            if let Some(deleted_at) = self.node_deleted_at(&broker.node_name) {
+                let waited = self.now.duration_since(deleted_at).as_secs();
+                let wait = self.cluster().spec.replace_after_seconds.unwrap_or(900);
+                assert!(waited >= wait, "the claim is deleted after only {waited} s");
+            }
         }
     }
 }
