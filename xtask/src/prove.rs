@@ -40,6 +40,9 @@ pub(crate) struct Prove {
     /// Leaves out the units with one of these needs.
     #[arg(long, value_delimiter = ',', value_name = "NEED")]
     without: Vec<Need>,
+    /// Keeps only these of the selected units.
+    #[arg(long, value_delimiter = ',', value_name = "UNIT")]
+    only: Vec<String>,
     /// Prints the state of each selected unit, and runs none.
     #[arg(long)]
     status: bool,
@@ -60,12 +63,17 @@ pub(crate) struct Prove {
 pub(crate) fn run(arguments: &Prove) -> Result<()> {
     let root = crate::repository();
     let checkout = Checkout::read(root)?;
-    let units = select(arguments, root, &checkout)?;
-    if !arguments.list && !arguments.status {
+    let mut units = select(arguments, root, &checkout)?;
+    let is_run = !arguments.list && !arguments.status;
+    if is_run {
         for name in &arguments.proofs {
             let is_selected = units.iter().any(|unit| unit.is_named(name));
             ensure!(is_selected, "--needs or --without excludes all of {name}");
         }
+    }
+    let only = &arguments.only;
+    units.retain(|unit| only.is_empty() || only.iter().any(|name| unit.is_named(name)));
+    if is_run {
         return Runner::new(root, arguments).run(&units);
     }
     let results = Results::read(root)?;
@@ -87,7 +95,7 @@ pub(crate) fn run(arguments: &Prove) -> Result<()> {
 
 fn select(arguments: &Prove, root: &Path, checkout: &Checkout) -> Result<Vec<Unit>> {
     let units = catalog::units();
-    for name in &arguments.proofs {
+    for name in arguments.proofs.iter().chain(&arguments.only) {
         ensure!(
             units.iter().any(|unit| unit.is_named(name)),
             "no proof or unit is called {name}; --help lists the proofs, and --status the units"

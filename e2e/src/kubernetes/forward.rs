@@ -34,6 +34,20 @@ impl Kubernetes {
         PortForward::start(command, port).await
     }
 
+    /// Forwards to the gRPC port of one broker with kubectl, which exits when the pod does.
+    pub async fn forward_to_pod(&self, pod: &str) -> PortForward {
+        let port = free_port();
+        let mut command = Command::new("kubectl");
+        command.args([
+            "port-forward",
+            "-n",
+            NAMESPACE,
+            pod,
+            &format!("{port}:7650"),
+        ]);
+        PortForward::start(command, port).await
+    }
+
     /// Forwards to a Service port with kubectl, which exits when the selected pod does.
     pub async fn kubectl_forward(&self, service: &str, service_port: u16) -> PortForward {
         self.kubectl_forward_from(free_port(), service, service_port)

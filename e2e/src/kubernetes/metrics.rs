@@ -12,12 +12,9 @@ use super::{Kubernetes, NAMESPACE};
 pub struct Counters(BTreeMap<String, f64>);
 
 impl Kubernetes {
-    /// Scrapes the counters of the operator, which must have exactly one pod.
+    /// Scrapes the counters of the active operator.
     pub async fn counters(&self) -> Counters {
-        let pods = self.operator_pods().await;
-        let [pod] = pods.as_slice() else {
-            panic!("expected one operator pod, found {}", pods.len());
-        };
+        let pod = self.active_operator().await;
         let path = format!(
             "/api/v1/namespaces/{NAMESPACE}/pods/{}:7680/proxy/metrics",
             pod.name_any()
@@ -31,10 +28,9 @@ impl Kubernetes {
         .await
     }
 
-    /// Returns the working set of the operator's container, as measured by the kubelet.
+    /// Returns the working set of the active operator's container, as measured by the kubelet.
     pub async fn operator_memory_bytes(&self) -> u64 {
-        let pods = self.operator_pods().await;
-        let pod = pods.first().expect("there is an operator");
+        let pod = self.active_operator().await;
         let node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
         let path = format!(
             "/api/v1/nodes/{}/proxy/stats/summary",

@@ -28,16 +28,25 @@ impl Kubernetes {
         pods
     }
 
-    /// Returns the restart count of the operator's container in its current pod.
-    pub async fn operator_restart_count(&self) -> i32 {
-        let pods = self.operator_pods().await;
-        let status = pods.first().and_then(|pod| pod.status.as_ref());
-        let containers = status.and_then(|status| status.container_statuses.as_ref());
-        let container = containers.and_then(|containers| containers.first());
-        container.map_or(0, |container| container.restart_count)
+    /// Waits until one of the operator's pods holds the Lease, and returns it.
+    pub async fn active_operator(&self) -> Pod {
+        self.eventually("an operator pod holds the Lease", async || {
+            let lease = self.api::<Lease>(NAMESPACE).get(LEASE).await.ok()?;
+            let holder = lease.spec?.holder_identity?;
+            let mut pods = self.operator_pods().await.into_iter();
+            pods.find(|pod| pod.name_any() == holder)
+        })
+        .await
     }
 
-    /// Deletes the operator's pod with no grace period. Its Deployment creates a new one.
+    /// Returns the total restart count of the containers in the operator's current pods.
+    pub async fn operator_restart_count(&self) -> i32 {
+        let pods = self.operator_pods().await.into_iter();
+        let containers = pods.filter_map(|pod| pod.status?.container_statuses);
+        containers.flatten().map(|it| it.restart_count).sum()
+    }
+
+    /// Deletes the operator's pods with no grace period. Their Deployment creates new ones.
     pub async fn kill_operator(&self) {
         for pod in self.operator_pods().await {
             let immediately = DeleteParams::default().grace_period(0);

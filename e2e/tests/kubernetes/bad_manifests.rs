@@ -109,7 +109,7 @@ const CLUSTERS: &[(&str, &str, Expected)] = &[
         "{storage: {size: 1Gi}, pod: {nodeSelector: {example.com/none: here}}}",
         Reported(
             Reason::Unschedulable,
-            "change spec.resources, spec.pod or spec.storage",
+            "no node matches spec.pod.nodeSelector",
         ),
     ),
     (

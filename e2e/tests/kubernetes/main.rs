@@ -15,6 +15,7 @@ mod groups;
 mod long;
 mod mirror;
 mod multi_broker;
+mod nodes;
 mod omissions;
 mod operator_crashes;
 mod order_shop;

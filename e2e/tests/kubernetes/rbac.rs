@@ -52,7 +52,7 @@ const ALLOWED: &[Permission] = &[
     ("patch", "mirrors/status", "headwater.dev", ALL_NAMESPACES),
     ("list", "events", "", OWN_NAMESPACE),
     ("watch", "clusters", "headwater.dev", OWN_NAMESPACE),
-    ("get list", "nodes", "", ALL_NAMESPACES),
+    ("get list watch", "nodes", "", ALL_NAMESPACES),
     ("get", "persistentvolumes", "", ALL_NAMESPACES),
     ("patch", "clusters/status", "headwater.dev", ALL_NAMESPACES),
     (
@@ -157,7 +157,7 @@ const DENIED: &[Permission] = &[
         "coordination.k8s.io",
         OTHER_NAMESPACE,
     ),
-    ("watch patch", "nodes", "", ALL_NAMESPACES),
+    ("update patch delete", "nodes", "", ALL_NAMESPACES),
     ("list watch patch delete", "namespaces", "", ALL_NAMESPACES),
     (
         "list create patch delete",

@@ -100,7 +100,7 @@ async fn the_status_follows_a_rollout_a_quota_a_lost_quorum_and_a_stopped_operat
         })
         .await;
     assert!(
-        !status.contains("✓ healthy") && status.contains("the operator does that"),
+        !status.contains("✓ healthy") && status.contains("Ready condition instead"),
         "{status}"
     );
 

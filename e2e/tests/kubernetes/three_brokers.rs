@@ -90,7 +90,10 @@ async fn kafka_round_trip(kube: &Kubernetes) {
     assert_eq!(output.stdout, b"0\n1\n2\n", "{output:?}");
 }
 
+/// Also checks that the budget is closed by default, and that an open one follows the failure.
 async fn kill_leader(fixture: &MultiBroker<'_>, client: &Client) {
+    await_budget(fixture, 0).await;
+    fixture.patch(json!({"disruptionBudget": "Open"})).await;
     await_budget(fixture, 1).await;
     let (leader, immediately) = (
         fixture.leader(client).await,
@@ -102,6 +105,8 @@ async fn kill_leader(fixture: &MultiBroker<'_>, client: &Client) {
         .await;
     await_budget(fixture, 0).await;
     await_budget(fixture, 1).await;
+    fixture.patch(json!({"disruptionBudget": "OnDrain"})).await;
+    await_budget(fixture, 0).await;
 }
 
 async fn await_budget(fixture: &MultiBroker<'_>, max_unavailable: i32) {

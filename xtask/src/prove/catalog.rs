@@ -12,7 +12,7 @@ use super::unit::{Features, Unit};
 
 /// The proofs, in the order in which they run. There are two optimised builds (see [`Features`]),
 /// and the proofs that need only the smaller build come first.
-const PROOFS: [(&str, &str); 38] = [
+const PROOFS: [(&str, &str); 40] = [
     (
         "cluster-simulation",
         "Simulates whole clusters with 5,000 new seeds, over all profiles",
@@ -158,6 +158,14 @@ const PROOFS: [(&str, &str); 38] = [
     (
         "kubernetes",
         "Tests growth, upgrades, placement, lost nodes, an API outage and 1,000 Topics on Kubernetes",
+    ),
+    (
+        "nodes",
+        "Kills, drains and deletes nodes of a Kubernetes, and moves brokers to other nodes",
+    ),
+    (
+        "node-drill",
+        "Puts three busy brokers through drains, failed nodes, a lost volume and a move, 10 times",
     ),
 ];
 

@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, bail, ensure};
 use cargo_metadata::Message;
 
+use super::need::NODE_FAULT_VARIABLES;
 use super::results::Seeds;
 use super::suite::Tests;
 use super::unit::{Check, PROGRAMS, Unit};
@@ -15,8 +16,8 @@ use crate::inputs::Checkout;
 use crate::programs::{self, static_cargo};
 
 /// The `HEADWATER_` environment variables that a unit inherits, because they locate prerequisites.
-/// All other `HEADWATER_` variables are removed. Such a variable could shorten a test or replace a
-/// program, and the hash of the unit's inputs would not show that.
+/// So do [`NODE_FAULT_VARIABLES`]. All others are removed. Such a variable could shorten a test or
+/// replace a program, and the hash of the unit's inputs would not show that.
 const INHERITED_VARIABLES: [&str; 7] = [
     "HEADWATER_COMMIT",
     "HEADWATER_E2E_API_START",
@@ -107,7 +108,8 @@ impl Execution<'_> {
     fn set_environment(&self, command: &mut Command) {
         for (name, _) in std::env::vars_os() {
             let name = name.to_string_lossy();
-            if name.starts_with("HEADWATER_") && !INHERITED_VARIABLES.contains(&&*name) {
+            let mut inherited = INHERITED_VARIABLES.iter().chain(&NODE_FAULT_VARIABLES);
+            if name.starts_with("HEADWATER_") && !inherited.any(|it| *it == name) {
                 command.env_remove(&*name);
             }
         }

@@ -8,6 +8,13 @@ use clap::ValueEnum;
 
 use super::changed::is_committed;
 
+pub(super) const NODE_FAULT_VARIABLES: [&str; 4] = [
+    "HEADWATER_E2E_NODE_CUT",
+    "HEADWATER_E2E_NODE_KILL",
+    "HEADWATER_E2E_NODE_RECONNECT",
+    "HEADWATER_E2E_NODE_START",
+];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Need {
     /// Mounts, cgroups or network namespaces.
@@ -19,6 +26,9 @@ pub(super) enum Need {
     /// That cluster has local nodes and volumes without node affinity. HEADWATER_E2E_API_STOP and
     /// HEADWATER_E2E_API_START stop and start its control plane.
     Nodes,
+    /// That cluster has at least three workers, and volumes that are bound to their node.
+    /// HEADWATER_E2E_NODE_KILL, _START, _CUT and _RECONNECT make a node fail and return.
+    NodeFaults,
     /// The working tree has no uncommitted changes, because the unit installs from the last commit.
     Commit,
 }
@@ -35,6 +45,7 @@ impl Need {
             Need::Commit => is_committed(crate::repository()).unwrap_or(false),
             Need::Kubernetes => is_set("KUBECONFIG"),
             Need::Nodes => is_set("HEADWATER_E2E_API_STOP") && is_set("HEADWATER_E2E_API_START"),
+            Need::NodeFaults => NODE_FAULT_VARIABLES.into_iter().all(is_set),
         }
     }
 
@@ -45,6 +56,7 @@ impl Need {
             Need::Flights => "a file in HEADWATER_FLIGHTS",
             Need::Kubernetes => "KUBECONFIG",
             Need::Nodes => "HEADWATER_E2E_API_STOP and HEADWATER_E2E_API_START",
+            Need::NodeFaults => "HEADWATER_E2E_NODE_KILL, _START, _CUT and _RECONNECT",
         }
     }
 }

@@ -40,25 +40,16 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     let (stranded, event) =
         simulate_lost_node(&fixture, "topology.kubernetes.io/zone", "empty").await;
     assert_eq!(event, "Warning VolumeKept");
-    // Wait until the broker is fenced. If the operator were going to abandon the volume, any
-    // reconciliation from then on would do so.
-    let is_fenced = |cluster: &Cluster| {
-        cluster
-            .status
-            .iter()
-            .flat_map(|status| &status.findings)
-            .any(|finding| finding.reason == "BROKER_FENCED")
-    };
-    kube.await_condition(NAMESPACE, "zonal", "has a fenced broker", is_fenced)
+    // Once a spare broker has all replicas, the operator would abandon a local volume.
+    for words in ["all its replicas have been copied", "is kept"] {
+        kube.await_not_ready_with_message::<Cluster>(
+            NAMESPACE,
+            "zonal",
+            Reason::Unschedulable,
+            words,
+        )
         .await;
-    fixture.patch(json!({"replaceAfterSeconds": 1})).await;
-    kube.await_not_ready_with_message::<Cluster>(
-        NAMESPACE,
-        "zonal",
-        Reason::Unschedulable,
-        "is kept",
-    )
-    .await;
+    }
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-zonal-1").await;
     assert_eq!(claim.metadata.uid, stranded.claim_uid);
     assert_eq!(claim.metadata.deletion_timestamp, None);

@@ -1,21 +1,38 @@
 //! The proof units that test the Kubernetes operator.
 
 use super::{e2e, with_programs};
-use crate::prove::need::Need::{Kubernetes, Nodes, Root};
+use crate::prove::need::Need::{Kubernetes, NodeFaults, Nodes, Root};
 use crate::prove::released::Release;
-use crate::prove::suite::{Suite, Target};
+use crate::prove::suite::{Suite, Target, Tests};
 use crate::prove::unit::{Features, Unit};
+
+const DRILLS: u32 = 10;
 
 pub(super) fn units() -> Vec<Unit> {
     let mut library = Suite::new(Features::Shipped, "headwater-operator", Target::Library, 4);
     let mut suite = e2e("kubernetes", 4);
-    let unit = |name, minutes| {
+    let unit = |name: &str, minutes| {
         with_programs(name, minutes)
             .needs(&[Kubernetes])
             .tools("kubectl helm3 grpcurl kcat versitygw")
             .builds("xtask image")
             .reads(&["charts", "examples/kubernetes"])
     };
+    let with_faults = |name: &str, minutes, tests: Tests| {
+        unit(name, minutes)
+            .needs(&[NodeFaults])
+            .tests(tests.threads(1))
+    };
+    let drill = suite.take("nodes::drill::");
+    let mut node_units = vec![with_faults("nodes", 12, suite.take("nodes::"))];
+    // Each run draws a new seed.
+    for number in 1..=DRILLS {
+        node_units.push(with_faults(
+            &format!("node-drill/{number}"),
+            4,
+            drill.clone(),
+        ));
+    }
     let mut long = |name, minutes, filters| {
         let tests = suite.take(filters).threads(1);
         unit(name, minutes)
@@ -23,7 +40,7 @@ pub(super) fn units() -> Vec<Unit> {
             .exhaustive()
             .tests(tests)
     };
-    vec![
+    let mut units = vec![
         Unit::new("operator-crashes", 5)
             .exhaustive()
             .tests(library.take("crashes:: simulation::")),
@@ -54,5 +71,7 @@ pub(super) fn units() -> Vec<Unit> {
             .tests(suite.take("bad_manifests:: clusters:: omissions:: topics::")),
         unit("operator/security", 6).tests(suite.take("mirror:: security::")),
         unit("operator/rest", 10).tests(suite.rest()),
-    ]
+    ];
+    units.append(&mut node_units);
+    units
 }
