@@ -117,11 +117,10 @@ impl Simulation {
             return;
         };
         let now_ms = process.clock.now().monotonic_ms;
-        let replication = &mut process
-            .serving
-            .as_mut()
-            .expect("the logs are open")
-            .replication;
+        let serving = process.serving.as_mut().expect("the logs are open");
+        let replication = &mut serving.replication;
+        // A broker remembers an added replica until a session has a fetch to match with it.
+        replication.on_replica_added(&serving.replicas);
         for follower in replication.followers.values_mut() {
             follower
                 .stream

@@ -78,8 +78,9 @@ struct FollowedPartition<P> {
 enum Poll {
     Pending,
     Ready(Update, Arc<PublishedState>),
-    /// The partition is closed, or the fetch is for an earlier leader epoch.
     Closed,
+    /// The fetch is for an earlier leader epoch.
+    Outdated,
 }
 
 impl<P: LeaderPartition> FetchSession<P> {
@@ -220,7 +221,23 @@ impl<P: LeaderPartition> FetchSession<P> {
                     continue;
                 }
                 Poll::Pending => continue,
+                Poll::Outdated => {
+                    self.remove_partition(token);
+                    continue;
+                }
+                // A follower does not repeat a fetch that has no response. The replica may be
+                // reopened with an empty log, and then lead in the epoch of this fetch.
                 Poll::Closed => {
+                    let update = FetchUpdate {
+                        key: partition.key,
+                        fetch,
+                        wants_records: true,
+                        has_readers: partition.has_readers,
+                    };
+                    let current = image.partition(update.key);
+                    if current.is_some_and(|it| it.leader_epoch <= fetch.leader_epoch) {
+                        self.unmatched_fetches.insert(update.key, update);
+                    }
                     self.remove_partition(token);
                     continue;
                 }
@@ -367,7 +384,7 @@ impl<P: LeaderPartition> FollowedPartition<P> {
         let view = &published.view;
         match published.leading_epoch {
             Some(epoch) if epoch == fetch.leader_epoch => {}
-            Some(epoch) if epoch > fetch.leader_epoch => return Poll::Closed,
+            Some(epoch) if epoch > fetch.leader_epoch => return Poll::Outdated,
             // The follower has learned of the new epoch before this broker.
             Some(_) | None => return Poll::Pending,
         }

@@ -122,6 +122,11 @@ impl<H: ShardHost> Shard<H> {
             }
             self.host.publish(&slot.publisher, None);
             self.next_round.retain(|other| *other != key);
+            // A replica that is reopened may lead in the epoch that these fetches wait for.
+            if !slot.last_fetches.is_empty() {
+                let now_ms = self.host.now().monotonic_ms;
+                self.early_fetches.insert(key, (now_ms, slot.last_fetches));
+            }
         }
     }
 

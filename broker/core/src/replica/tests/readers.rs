@@ -113,3 +113,48 @@ fn each_planted_bug_is_found() {
         a_repeated_fetch_gets_the_high_watermark_again,
     );
 }
+
+#[test]
+fn a_fetch_that_waits_for_its_leader_survives_the_reopening_of_that_replica() {
+    struct Closed;
+    impl LeaderPartition for Closed {
+        fn published(&self) -> Option<Arc<PublishedState>> {
+            None
+        }
+        fn is_opening(&self) -> bool {
+            false
+        }
+        fn watch(&self, _: usize) {}
+    }
+    let mut image = testing::cluster(3);
+    image
+        .apply(&Command::CreateTopic(testing::create("orders", 1, 1)))
+        .unwrap();
+    let (key, partition) = image.all_partitions().next().unwrap();
+    let update = FetchUpdate {
+        key,
+        fetch: Fetch {
+            leader_epoch: partition.leader_epoch,
+            fetch_offset: at(0),
+            last_epoch: None,
+            stored_end: at(0),
+            log_start: None,
+            rejected_truncation: None,
+            is_leaving: false,
+            local_tombstone_removal_offset: at(0),
+        },
+        wants_records: true,
+        has_readers: false,
+    };
+    // The second image lacks the topic.
+    for (image, is_kept) in [(&image, true), (&testing::cluster(3), false)] {
+        let mut session = FetchSession::new(FOLLOWER.broker);
+        session.add_fetch(update, |_| Some(Closed));
+        assert!(
+            session
+                .plan_response(0, image, &MoveThrottle::new(1))
+                .is_none()
+        );
+        assert_eq!(session.has_unmatched_fetches(), is_kept);
+    }
+}
