@@ -309,6 +309,18 @@ impl Log {
             .reduce(|a, b| a.start.min(b.start)..a.end.max(b.end))
     }
 
+    /// Forgets the oldest open transactions, as long as all their batches are below `end`.
+    pub fn forget_transactions_below(&mut self, end: Offset) {
+        let state = &mut self.producers.transactions;
+        loop {
+            let oldest = state.oldest_first().next().copied();
+            match oldest.filter(|open| open.last_offset < end) {
+                Some(open) => state.remove_open(open.producer_id),
+                None => return,
+            };
+        }
+    }
+
     /// Frees the state of the markers below `high_watermark`.
     pub fn commit_markers(&mut self, high_watermark: Offset) {
         let uncommitted = &mut self.producers.transactions.uncommitted;

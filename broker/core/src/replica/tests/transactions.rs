@@ -530,6 +530,27 @@ fn a_new_leader_leaves_a_transaction_to_the_tier_after_a_loss_or_if_it_lacks_the
 
 #[cfg(feature = "planted")]
 #[test]
+fn a_follower_waits_for_no_marker_of_a_transaction_that_is_only_in_the_tier() {
+    let mut harness = leader();
+    harness.run(Input::Configure(ReplicaConfig {
+        tiering: true,
+        ..config(Durability::Fsync)
+    }));
+    open(&mut harness, 0, 1);
+    harness.run(support::follow_after_loss(5, 5));
+    let open_count = |harness: &Harness| harness.replica.log().transactions().open_count();
+    assert_eq!(open_count(&harness), 1);
+    harness.run(Input::Tiered {
+        start: Offset::ZERO,
+        end: Offset::new(2),
+        first_dirty_offset: Offset::ZERO,
+        eager_local_deletion: false,
+    });
+    assert_eq!(harness.replica.log().local_start(), Offset::new(2));
+    assert_eq!(open_count(&harness), 0);
+}
+
+#[test]
 fn each_planted_bug_is_found() {
     use headwater_log::planted::{self, Bug};
 
