@@ -34,6 +34,7 @@ impl History {
     ) {
         self.batches = old.batches;
         self.end = old.end;
+        self.is_incomplete = old.is_incomplete;
         self.offsets = old.offsets;
         self.resume_points = old.resume_points;
         self.losses = old.losses;
