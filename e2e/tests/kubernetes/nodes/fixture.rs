@@ -291,7 +291,7 @@ pub(super) async fn operator_node(kube: &Kubernetes) -> String {
     pod.spec.unwrap().node_name.unwrap()
 }
 
-pub(super) fn are_complete_without(partitions: &[Partition], broker: &Placed) -> bool {
+fn are_complete_without(partitions: &[Partition], broker: &Placed) -> bool {
     partitions.iter().all(|partition| {
         !partition.replicas.contains(&broker.id) && partition.in_sync_replicas.len() >= COPIES
     })

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use headwater_client::types::Partition;
 use headwater_crds::{Cluster, STALLED, condition};
 use headwater_e2e::kubernetes::{HasConditions as _, Kubernetes, NAMESPACE, kubectl};
 use serde_json::json;
 
-use super::fixture::{COPIES, Fixture, Placed, WAIT, are_complete_without};
+use super::fixture::{COPIES, Fixture, Placed, WAIT};
 
 /// The pool that [`move_by_selector`] selects.
 pub(super) const NEW_POOL: &str = "new";
@@ -96,7 +97,11 @@ async fn await_move(fixture: &Fixture<'_>, moved: &Placed, pod_uid: &str) -> Vec
     fixture.log(&format!("{} stops", moved.pod));
     let list = async || fixture.partitions().await;
     let partitions = WAIT.until("the partitions are listed", list).await;
-    assert!(are_complete_without(&partitions, moved), "{partitions:#?}");
+    // A replica leaves only once its successor is in sync. The ISR may have shrunk since, because
+    // the edit also restarts the brokers that stay.
+    let has_moved =
+        |it: &Partition| !it.replicas.contains(&moved.id) && it.replicas.len() >= COPIES;
+    assert!(partitions.iter().all(has_moved), "{partitions:#?}");
     let brokers = fixture.await_healthy(COPIES).await;
     assert!(brokers.iter().all(|it| it.id != moved.id), "{brokers:#?}");
     brokers
