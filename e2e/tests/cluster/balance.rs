@@ -95,8 +95,9 @@ async fn a_rebalance_shows_its_cost_and_evens_out_bytes_instead_of_counts() {
     assert!(table.contains("8.0 MiB → 4.0 MiB"), "{table}");
     assert!(table.contains("4.0 MiB to copy, in about 2s"), "{table}");
     let plan = json(&brokers[1], "cluster rebalance --dry-run");
-    assert_eq!(whole_mib(&plan, "disk_bytes_before"), [4, 4]);
+    assert_eq!(whole_mib(&plan, "disk_bytes_after"), [4, 4]);
     assert_eq!(plan["cost"]["bytes_to_copy"], 0);
+    wait_until_even(&brokers);
     assert_complete(&client, "large", &history).await;
 }
 

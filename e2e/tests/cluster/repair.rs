@@ -11,7 +11,7 @@ use headwater_wait::observe;
 use tonic::Request;
 use tonic::transport::Channel;
 
-use crate::fixture::{WAIT, restart, run, start};
+use crate::fixture::{WAIT, run, start};
 
 const RECORDS: usize = 100;
 
@@ -97,7 +97,7 @@ async fn a_repair_copies_the_replicas_and_the_broker_returns_with_its_last_copy(
     assert_eq!(partitions[0].leader, 3);
     assert_eq!(read_all(&client, "three").await.len(), RECORDS);
 
-    restart(&mut brokers[3]);
+    brokers[3].restart();
     members.await_progress(None).await;
     let rebalance = Change::Rebalance(Rebalance::default());
     members.change(rebalance).await.unwrap();

@@ -38,15 +38,18 @@ fn explain(
 ) -> Option<(String, &'static str)> {
     if image.broker(broker)?.admin_state == AdminState::Drained {
         let cause = "Balancing leaves out a drained broker".to_owned();
-        return Some((cause, "run `headwater broker undrain`, then rebalance"));
+        return Some((
+            cause,
+            "end its drain as BROKER_DRAINED describes, then rebalance",
+        ));
     }
     let is_moving_away = image
         .all_partitions()
         .any(|(_, it)| it.replicas.contains(&broker) && !it.final_replicas().contains(&broker));
     if is_moving_away {
         let cause = "The moves away from it have not finished".to_owned();
-        let remedy = "`headwater cluster partitions --moving` lists them. If a target is down or \
-                      full, run `headwater cluster move --stop` for its partitions, and rebalance";
+        let remedy =
+            "wait for them. If a target is down or full, follow the finding about that broker";
         return (balancer != Some(BalancerStatus::Moving)).then_some((cause, remedy));
     }
     let imbalance = Imbalance::of(image, loads, policy)?;
