@@ -537,16 +537,16 @@ fn a_follower_waits_for_no_marker_of_a_transaction_that_is_only_in_the_tier() {
         ..config(Durability::Fsync)
     }));
     open(&mut harness, 0, 1);
-    harness.run(support::follow_after_loss(5, 5));
-    let open_count = |harness: &Harness| harness.replica.log().transactions().open_count();
-    assert_eq!(open_count(&harness), 1);
     harness.run(Input::Tiered {
         start: Offset::ZERO,
         end: Offset::new(2),
-        first_dirty_offset: Offset::ZERO,
+        first_dirty_offset: Offset::new(2),
         eager_local_deletion: false,
     });
     assert_eq!(harness.replica.log().local_start(), Offset::new(2));
+    let open_count = |harness: &Harness| harness.replica.log().transactions().open_count();
+    assert_eq!(open_count(&harness), 1);
+    harness.run(support::follow_after_loss(5, 5));
     assert_eq!(open_count(&harness), 0);
 }
 
