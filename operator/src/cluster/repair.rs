@@ -47,8 +47,8 @@ pub(super) fn has_ended(observed: &ObservedState) -> bool {
     })
 }
 
-/// Whether every leader's log is known to be confirmed. A move away from the only broker that can
-/// confirm one would discard the records that the leader lacks.
+/// Whether the brokers' findings could be read, and name no unverified leader. Such a leader may lack
+/// records that only the fenced broker has, and moving that broker's replicas would discard them.
 fn are_leaders_verified(observed: &ObservedState) -> bool {
     let findings = observed.findings.as_ref();
     findings.is_some_and(|all| all.iter().all(|it| it.reason != LEADER_UNVERIFIED))

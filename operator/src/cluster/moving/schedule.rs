@@ -45,7 +45,8 @@ pub(super) fn follows(
     let scheduler = Scheduler::new(cluster, observed).map_err(Obstacle::Unknown)?;
     let constraints = constraints.admitted_like(slot);
     let filter = scheduler.filter(&slot.name, &constraints, horizon);
-    // The pod's own node can mount the volume, even if the volume cannot be read.
+    // The pod already has the volume on its current node. So that node can be checked even if the
+    // operator may not read the PersistentVolume.
     let own = scheduler.brokers.get(slot.name.as_str());
     if own.is_some_and(|node| filter.check(node, slot.volume_affinity()).is_ok()) {
         return Ok(());

@@ -32,7 +32,8 @@ pub(super) async fn crash_at_every_call(start: World, members: &str) -> Vec<Worl
         }
     }
     assert!(final_states.len() > 10, "the operator made too few calls");
-    // A volume's name is generated.
+    // A PersistentVolume is named after its claim's UID, which can differ between the runs. So the
+    // comparison leaves volumes out.
     let named_objects = |world: &World| -> Vec<String> {
         let paths = world.objects.keys().cloned();
         paths

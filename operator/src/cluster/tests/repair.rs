@@ -104,7 +104,8 @@ async fn a_spare_without_a_node_is_reported_and_uses_the_next_one() {
     world.assert_reports("3 of its partitions need another broker");
     world.assert_reports("the spare broker is not up: pod demo-3");
     let mut returned = world.clone();
-    // The pending spare gets the node before the broker's pod is recreated, and must give way.
+    // When the node returns, the scheduler gives it to the pending spare first. The broker's volume
+    // is bound to that node, so the operator must remove the spare.
     returned.start_node("node-1");
     assert_eq!(returned.settle().await, "Ready", "{}", returned.message());
     assert_eq!(returned.claim_storage("demo-3"), None);
