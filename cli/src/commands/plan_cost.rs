@@ -67,7 +67,8 @@ impl LoadView {
             format!("{:.0}%", share * 100.0)
         };
         let rate = |bytes| format!("{}/s", format_bytes(bytes));
-        let (before, after) = (self.disk_bytes_before, self.disk_bytes_after);
+        let before = self.disk_bytes_before;
+        let after = self.disk_bytes_after;
         vec![
             self.broker_id.to_string(),
             format_change(format_bytes(before), format_bytes(after)),

@@ -61,7 +61,8 @@ impl Kubernetes {
     pub async fn nodes(&self) -> Nodes<'_> {
         NodeFault::Dead.commands();
         NodeFault::Isolated.commands();
-        let (api, params) = (self.cluster_api::<Node>(), ListParams::default());
+        let api = self.cluster_api::<Node>();
+        let params = ListParams::default();
         let listed = self.with_retries(async || api.list(&params).await).await;
         let listed = listed.expect("nodes can be listed");
         let workers = listed.iter().filter(|node| {

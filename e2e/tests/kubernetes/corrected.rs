@@ -36,7 +36,8 @@ async fn immutable_field_that_never_took_effect_can_be_corrected() {
     let broker_uid = uid(&kube.broker("corrected").await);
     let of_class = |class: &str| format!("{{storage: {{size: 1Gi, className: {class}}}}}");
     apply(&of_class("e2e-other")).await;
-    let (reason, cause) = (Reason::MoveBlocked, "e2e-other");
+    let reason = Reason::MoveBlocked;
+    let cause = "e2e-other";
     kube.await_not_ready_with_message::<Cluster>(NAMESPACE, "corrected", reason, cause)
         .await;
     kube.start_cluster("corrected", &of_class(&class)).await;

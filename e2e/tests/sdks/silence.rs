@@ -20,7 +20,8 @@ const RECORDS_IN_FLIGHT_MAX: usize = 20;
 
 /// Waits until each partition has stored a new record, and until those are consumed.
 async fn recover(workload: &Workload, frozen_at: Instant) {
-    let (sdk, count) = (workload.sdk, workload.acknowledged().len());
+    let sdk = workload.sdk;
+    let count = workload.acknowledged().len();
     let has_produced = async || {
         let acknowledged = workload.acknowledged().into_iter();
         let mut partitions = BTreeSet::new();
@@ -30,7 +31,8 @@ async fn recover(workload: &Workload, frozen_at: Instant) {
             .collect();
         (first.len() == PARTITIONS).then_some(first)
     };
-    let (produces, consumes) = (format!("{sdk:?} produces"), format!("{sdk:?} consumes"));
+    let produces = format!("{sdk:?} produces");
+    let consumes = format!("{sdk:?} consumes");
     let has_consumed = async |records: &[Stored]| {
         let consumed = workload.consumed();
         records.iter().all(|it| consumed.contains(it))

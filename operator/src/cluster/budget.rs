@@ -105,14 +105,15 @@ pub(super) fn plan(
         observe::blocker(slot).is_none() && !slot.broker.iter().any(|it| it.dns_is_stale)
     };
     let draining: Vec<&Slot> = slots.iter().filter(|slot| awaits_drain(slot)).collect();
-    // Nothing shows which of several cordoned nodes is being drained, and without access to Nodes
-    // nothing shows a cordon.
+    // The budget can name one pod only if the operator knows which node is being drained. It does
+    // not know that if several are cordoned, or if it cannot read the Nodes.
     let is_pod_unknown = cluster.spec.disruption_budget == Some(DisruptionBudget::Open)
         || draining.len() > 1
         || slots.iter().any(|slot| slot.node.is_forbidden());
     if is_pod_unknown && needed.iter().all(|slot| is_serving(slot)) {
         let max_unavailable = 1 + pending.len() as i32;
-        // The allowance for a pending pod would outlive that pod, and release a second broker.
+        // `max_unavailable` includes one for each pending pod. If the StatefulSet is about to drop that
+        // pod, the budget would then admit the eviction of two brokers.
         let is_shrinking = members::required_pod_count(cluster, observed) < slots.len() as i32;
         return if quorum.any_may_stop && (pending.is_empty() || !is_shrinking) {
             (Budget::AnyOne { max_unavailable }, Consent::AnyBroker)

@@ -194,7 +194,8 @@ mod tests {
 
     #[tokio::test]
     async fn each_new_fencing_closes_the_budget_without_a_request_to_any_broker() {
-        let (up, down) = (&[LIVE, LIVE, LIVE], &[LIVE, FENCED, LIVE]);
+        let up = &[LIVE, LIVE, LIVE];
+        let down = &[LIVE, FENCED, LIVE];
         assert_eq!(closings(&[up, down, down, up]).await.0, 1);
         assert_eq!(closings(&[down, &[FENCED, LIVE, LIVE], down]).await.0, 3);
     }

@@ -271,16 +271,12 @@ pub(super) fn plan<'a>(
     };
     let mut steps: Vec<Step<'a>> = desired.iter().filter_map(step_for).collect();
     steps.extend(repair::due_members(observed, quorum).map(Step::Repair));
-    let is_live = |slot: &Slot| {
-        !slot.is_pod_terminating() && slot.member(quorum).is_some_and(|member| !member.fenced)
-    };
-    let is_settled = |slot: &Slot| is_live(slot) || repair::is_repaired(slot, quorum);
     let has_all_slots = desired.len() == desired_count(cluster, observed) as usize;
     if !steps.is_empty() || !has_all_slots {
         return steps;
     }
     let next_move = || moving::next_step(cluster, observed, quorum);
-    if !desired.iter().all(is_settled) {
+    if !desired.iter().all(|slot| repair::is_settled(slot, quorum)) {
         // A broker that is down may itself be the one to move.
         return Vec::from_iter(next_move());
     }
@@ -343,7 +339,7 @@ fn next_step_for_slot<'a>(
     let member = slot.member(quorum).filter(|member| !member.fenced)?;
     if member.leaving {
         // An administrator's decommission runs to its end, and the slot then gets a new volume. A
-        // broker that has returned during its replacement is no such case.
+        // broker that has returned during its replacement was not decommissioned by one.
         let has_returned = member.assigned || former.next().is_some();
         let is_cancelled = !is_outdated && (slot.last_status.removal_planned || has_returned);
         return is_cancelled.then_some(Step::CancelRemoval(member));

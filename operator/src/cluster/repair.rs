@@ -39,6 +39,12 @@ pub(super) fn is_repaired(slot: &Slot, quorum: &GetMembersResponse) -> bool {
     overdue_member(slot, quorum).is_some_and(holds_nothing)
 }
 
+/// Whether a slot's broker is live and not stopping, or is repaired. No step must wait for it.
+pub(super) fn is_settled(slot: &Slot, quorum: &GetMembersResponse) -> bool {
+    let is_live = slot.member(quorum).is_some_and(|member| !member.fenced);
+    (is_live && !slot.is_pod_terminating()) || is_repaired(slot, quorum)
+}
+
 /// Whether a broker has returned, or left, since its repair began.
 pub(super) fn has_ended(observed: &ObservedState) -> bool {
     observed.quorum.as_ref().is_some_and(|quorum| {
@@ -86,7 +92,7 @@ pub(super) fn slot_count(cluster: &Cluster, observed: &ObservedState) -> i32 {
         };
         let is_refilled = slot.stranded == Some(StrandedVolume::LostWithNode)
             && has_enough_copies(slot, member, quorum, Space::Presumed);
-        // A spare that has joined cannot give way, so none joins where it could take the only node
+        // A spare that has joined cannot simply be deleted. So none is added if it could take the only node
         // for the slot's own pod.
         let competes = is_refilled || spares.iter().any(|spare| occupies_node_of(spare, slot));
         overdue_member(slot, quorum).is_some() && (has_spare || !competes)
@@ -147,7 +153,7 @@ fn has_enough_copies(
             it.copying + it.without_source + it.at_risk == 0
                 && (it.movable == 0 || space == Space::Lacking)
         }
-        // An older broker reports no progress, and so must not judge a repair that has begun.
+        // A broker before 0.3.0 reports no progress. If a repair has begun, its state is unknown then.
         None => !slot.last_status.repairing,
     };
     let is_needed = |other: &Member| {

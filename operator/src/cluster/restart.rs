@@ -148,7 +148,8 @@ pub(super) fn plan(cluster: &Cluster, set: &StatefulSet, observed: &ObservedStat
             return true;
         };
         blocked.get_or_insert_with(|| report_blocked(&slot.name, &obstacle));
-        // It returns with its last constraints, and with the image or configuration that may fix it.
+        // A failing pod restarts anyway. It is recreated with its last constraints, so it finds its
+        // node again, and the new image or configuration may fix it.
         is_down && is_failing(slot) && has_other_program(set, pod)
     });
     let needs_no_token = |slot: &Slot| slots.len() == 1 || is_down(slot);

@@ -81,10 +81,8 @@ pub fn run(size: Size, clock: CpuClock, mut report: impl FnMut(&'static str, Cos
     cluster.plan(Operation::Rebalance);
     report("plan a rebalance", cluster.finish_phase());
 
-    let (reports, policy) = (
-        loads::skewed_reports(&cluster.image()),
-        BalancePolicy::default(),
-    );
+    let reports = loads::skewed_reports(&cluster.image());
+    let policy = BalancePolicy::default();
     let now = Now {
         monotonic_ms: 0,
         wall_ms: 0,
@@ -97,7 +95,10 @@ pub fn run(size: Size, clock: CpuClock, mut report: impl FnMut(&'static str, Cos
     report("plan it by skewed loads", cluster.finish_phase());
 
     let mut balancer = Balancer::new(BalancerConfig::default());
-    cluster.measure_planning(|image| balancer.tick(image, &reports, &policy, now));
+    cluster.measure_planning(|image| {
+        let loads = Loads::new(image, &reports, now);
+        balancer.tick(image, loads.as_ref(), &policy, now)
+    });
     report("a tick of the balancer", cluster.finish_phase());
 }
 

@@ -61,7 +61,8 @@ impl Broker {
 
     /// Returns the quorum's term, if this broker leads it and has other brokers to balance with.
     fn balancing_term(&self) -> Option<u64> {
-        let (quorum, image) = (self.metadata.quorum(), self.image());
+        let quorum = self.metadata.quorum();
+        let image = self.image();
         let is_balancing = quorum.leader == Some(self.id())
             && image.brokers().count() > 1
             && image.supports_feature_level(LOAD_LEVEL);
@@ -82,17 +83,21 @@ impl Broker {
     }
 
     fn check_balance(&self, balancer: &mut Balancer, reports: &LoadReports) -> Option<Round> {
-        let (image, now) = (self.image(), self.now());
-        let (policy, previous) = (self.balance_policy(&image), balancer.status());
-        let command = balancer.tick(&image, reports, &policy, now);
-        let (status, is_automatic) = (balancer.status(), self.settings.balance.automatic);
+        let image = self.image();
+        let now = self.now();
+        let policy = self.balance_policy(&image);
+        let previous = balancer.status();
+        let loads = Loads::new(&image, reports, now);
+        let command = balancer.tick(&image, loads.as_ref(), &policy, now);
+        let status = balancer.status();
+        let is_automatic = self.settings.balance.automatic;
         if is_automatic && status != previous {
             tracing::info!(%status, "the balancer's state has changed");
         }
         self.metrics.balancer.set_status(Some(status));
         self.metrics.balancer.checks.inc();
-        // A finding stays while a load is unknown, because its cause may well remain.
-        let loads = Loads::new(&image, reports, now).ok()?;
+        // Keep the previous finding while a load is unknown, because its cause probably remains.
+        let loads = loads.ok()?;
         let finding = imbalance_finding(&image, &loads, &policy, is_automatic.then_some(status));
         *self.shared.imbalance.lock() = finding;
 
@@ -120,10 +125,8 @@ impl Broker {
         }
         let image = self.image();
         let is_unchanged = round.moves.moves.iter().all(|it| {
-            let (planned, current) = (
-                round.image.partition(it.partition),
-                image.partition(it.partition),
-            );
+            let planned = round.image.partition(it.partition);
+            let current = image.partition(it.partition);
             planned.zip(current).is_some_and(|(planned, current)| {
                 planned.replicas == current.replicas && planned.moving_to == current.moving_to
             })
@@ -131,7 +134,8 @@ impl Broker {
         if !is_unchanged {
             return;
         }
-        let (moves, bytes) = (round.moves.moves.len(), round.bytes_to_copy);
+        let moves = round.moves.moves.len();
+        let bytes = round.bytes_to_copy;
         let is_cancellation = round.moves.moves.iter().all(|it| it.replicas.is_empty());
         let command = Command::MoveReplicas(round.moves);
         if let Err(error) = self.metadata.propose(command).await {

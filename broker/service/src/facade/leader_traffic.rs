@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn the_sum_over_the_replicas_survives_a_change_of_leader() {
-        let (mut old, mut new) = (LeaderTraffic::default(), LeaderTraffic::default());
+        let mut old = LeaderTraffic::default();
+        let mut new = LeaderTraffic::default();
         for second in (0..2_000).step_by(5) {
             let has_changed = second >= 1_000;
             let old_rate = sample(&mut old, !has_changed, second);

@@ -43,7 +43,7 @@ impl Broker {
         let description = format!("{operation:?}");
         let is_by_load =
             operation == Operation::Rebalance && image.supports_feature_level(LOAD_LEVEL);
-        // Nobody reviews the plan of a repair, so it must not fill a disk.
+        // The operator starts a repair without an administrator's review, so check that it fills no disk.
         let is_space_checked =
             matches!(operation, Operation::Repair(_)) && image.supports_feature_level(LOAD_LEVEL);
         let (planned, cost, image) = if is_by_load {

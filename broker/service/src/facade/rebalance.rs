@@ -33,8 +33,10 @@ impl Broker {
         let deadline = Instant::now() + LOAD_WAIT;
         let (image, loads, move_rates) = loop {
             let cluster = self.collect_load().await;
-            let (image, now) = (self.image(), self.now());
-            let (reports, snapshot) = (cluster.reports, image.clone());
+            let image = self.image();
+            let now = self.now();
+            let reports = cluster.reports;
+            let snapshot = image.clone();
             match blocking(move || Loads::new(&snapshot, &reports, now)).await {
                 Ok(loads) => break (image, loads, cluster.move_rates),
                 Err(_) if Instant::now() < deadline => sleep(LOAD_RETRY_INTERVAL).await,
@@ -70,7 +72,8 @@ fn estimate_ms(
 ) -> u64 {
     let mut sent_bytes = BTreeMap::<BrokerId, u64>::new();
     for planned in &plan.moves {
-        let (before, after) = (&planned.before, &planned.after);
+        let before = &planned.before;
+        let after = &planned.after;
         let added = after.replicas.iter();
         let copies = added.filter(|id| !before.replicas.contains(id)).count() as u64;
         if let Some(leader) = before.leader {

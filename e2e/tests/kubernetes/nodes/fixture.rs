@@ -142,7 +142,8 @@ impl<'a> Fixture<'a> {
     }
 
     pub(super) async fn partitions(&self) -> Result<Vec<Partition>, String> {
-        let (admin, topic) = (self.client.admin(), self.cluster.topic());
+        let admin = self.client.admin();
+        let topic = self.cluster.topic();
         let listed = tokio::time::timeout(REQUEST_TIMEOUT, admin.list_partitions(&topic)).await;
         let partitions = listed.map_err(|it| it.to_string())?;
         observe(partitions.map_err(|it| it.to_string())?, |partitions| {

@@ -35,7 +35,8 @@ impl QuorumMonitor {
     pub(super) fn start(fixture: &Fixture<'_>) -> QuorumMonitor {
         let (stop, stopped) = watch::channel(());
         let api = fixture.kube.api::<Pod>(NAMESPACE);
-        let (name, has_fault) = (fixture.cluster.name, fixture.nodes.fault_check());
+        let name = fixture.cluster.name;
+        let has_fault = fixture.nodes.fault_check();
         let running = sample_running(api, name, has_fault, stopped.clone());
         QuorumMonitor {
             running: tokio::spawn(running),
@@ -47,7 +48,8 @@ impl QuorumMonitor {
     /// Asserts that the quorum had a majority in every sample, and returns their number.
     pub(super) async fn finish(self) -> usize {
         drop(self.stop);
-        let (running, voters) = (self.running.await.unwrap(), self.voters.await.unwrap());
+        let running = self.running.await.unwrap();
+        let voters = self.voters.await.unwrap();
         assert!(!running.is_empty() && !voters.is_empty());
         let losses = losses(&running, &voters);
         assert!(losses.is_empty(), "the quorum was lost: {losses:#?}");
@@ -64,7 +66,8 @@ fn losses(running: &Samples, voters: &Samples) -> Vec<String> {
         let has_majority = |voters: &Pods| 2 * voters.intersection(pods).count() > voters.len();
         let is_lost = !nearest.iter().any(|(_, voters)| has_majority(voters));
         is_lost.then(|| {
-            let (elapsed, voters) = (*at - running[0].0, &nearest[0].1);
+            let elapsed = *at - running[0].0;
+            let voters = &nearest[0].1;
             format!("after {elapsed:.1?} only {pods:?} ran, and the voters were {voters:?}")
         })
     };

@@ -38,7 +38,7 @@ pub(super) const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 /// Label with the host name of a node, which may differ from the name of the Node.
 pub(super) const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
 /// The StatefulSet controller sets this label on each pod.
-const POD_NAME_LABEL: &str = "statefulset.kubernetes.io/pod-name";
+pub(super) const POD_NAME_LABEL: &str = "statefulset.kubernetes.io/pod-name";
 /// Value of the `app.kubernetes.io/managed-by` label.
 const MANAGED_BY: &str = "headwater-operator";
 /// Name of the volume, and prefix of the claim's name.

@@ -171,14 +171,10 @@ pub(super) fn next_step<'a>(
     quorum: &'a GetMembersResponse,
 ) -> Option<Step<'a>> {
     let (desired, _) = observed.split_slots_at(members::desired_count(cluster, observed));
-    let is_live = |slot: &Slot| {
-        !slot.is_pod_terminating() && slot.member(quorum).is_some_and(|member| !member.fenced)
-    };
-    let is_settled = |slot: &Slot| is_live(slot) || repair::is_repaired(slot, quorum);
     let others_are_settled = |slot: &Slot| {
         desired
             .iter()
-            .all(|it| it.name == slot.name || is_settled(it))
+            .all(|it| it.name == slot.name || repair::is_settled(it, quorum))
     };
     let outdated = outdated_slots(cluster, observed);
     let mut candidates = outdated
@@ -195,7 +191,7 @@ pub(super) fn next_step<'a>(
     if quorum.members.iter().any(members::is_moving_out) {
         return None;
     }
-    // The replicas of a fenced broker never catch up, so it does not wait for them.
+    // The replicas of a fenced broker never catch up, so its move does not wait for full ISRs.
     let is_synced = quorum.partitions_syncing == 0;
     let next = candidates.find(|(_, it)| !it.leaving && (it.fenced || is_synced))?;
     obstacle(cluster, observed).is_none().then(|| step(next))

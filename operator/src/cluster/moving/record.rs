@@ -120,7 +120,8 @@ pub(in crate::cluster) async fn update_claims(
             continue;
         };
         let patch = Patch::Merge(json!({"metadata": {"uid": claim.uid(), "annotations": changes}}));
-        let (name, parameters) = (claim.name_any(), PatchParams::default());
+        let name = claim.name_any();
+        let parameters = PatchParams::default();
         let patched = api.patch(&name, &parameters, &patch).await;
         apply::ignore_not_found(patched.map(|patched| claim.metadata = patched.metadata))?;
     }

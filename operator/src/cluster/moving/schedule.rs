@@ -61,7 +61,7 @@ pub(super) fn follows(
 /// Returns whether `spec.pod` allows a node with the rack label outside `rack`.
 pub(in crate::cluster) fn allows_other_rack(cluster: &Cluster, nodes: &Nodes, rack: &str) -> bool {
     let mut pod = Constraints::of_spec(&cluster.spec).to_pod();
-    // A rack with small nodes still shows that there are several.
+    // Ignore resource requests: another rack counts even if its nodes are too small for a broker.
     pod.containers.clear();
     nodes.values().any(|node| {
         let label = node.labels.get(cluster.spec.rack_label());

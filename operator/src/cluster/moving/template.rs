@@ -13,12 +13,10 @@ use kube::ResourceExt as _;
 use super::constraints::{Constraints, is_hard};
 use super::schedule::{self, Horizon, Obstacle};
 use super::{has_other_constraints, record, report};
+use crate::cluster::build::POD_NAME_LABEL;
 use crate::cluster::claims;
 use crate::cluster::dereference::ObservedState;
 use crate::cluster::slot::Slot;
-
-/// Label that the StatefulSet controller gives to each pod.
-const POD_NAME_LABEL: &str = "statefulset.kubernetes.io/pod-name";
 
 /// A temporary deviation of the template from the spec.
 #[derive(Clone, Debug, PartialEq)]

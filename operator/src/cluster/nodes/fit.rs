@@ -90,7 +90,8 @@ pub(in crate::cluster) fn admits(
     }
     let mut labels = pod.node_selector.iter().flatten();
     if let Some((key, value)) = labels.find(|(key, value)| node.labels.get(*key) != Some(value)) {
-        let (key, value) = (key.clone(), value.clone());
+        let key = key.clone();
+        let value = value.clone();
         return Err(Misfit::Selector { key, value });
     }
     if required_affinity(pod).is_some_and(|affinity| !matches(node, affinity)) {

@@ -118,10 +118,8 @@ pub(super) struct NotReady {
 
 impl From<Node> for NodeInfo {
     fn from(node: Node) -> NodeInfo {
-        let (spec, status) = (
-            node.spec.unwrap_or_default(),
-            node.status.unwrap_or_default(),
-        );
+        let spec = node.spec.unwrap_or_default();
+        let status = node.status.unwrap_or_default();
         let conditions = status.conditions.unwrap_or_default();
         let is_true = |condition: &&NodeCondition| condition.status == "True";
         let ready = conditions.iter().find(|it| it.type_ == "Ready");

@@ -44,7 +44,8 @@ fn a_selector_matches_as_in_kubernetes() {
         let terms = json!([{"matchExpressions": [rule(key, operator, value)]}]);
         assert_eq!(is_match(terms), expected, "{key} {operator} {value}");
     }
-    let (yes, no) = (rule("pool", "In", "a"), rule("pool", "In", "b"));
+    let yes = rule("pool", "In", "a");
+    let no = rule("pool", "In", "b");
     assert!(!is_match(json!([{"matchExpressions": [yes, no]}])));
     assert!(is_match(
         json!([{"matchExpressions": [no]}, {"matchExpressions": [yes]}])

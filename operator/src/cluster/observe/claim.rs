@@ -11,7 +11,8 @@ use crate::cluster::volume::StrandedVolume;
 /// the scheduler's message.
 pub(super) fn unbound(slot: &Slot, verdict: &str) -> Option<String> {
     let claim = slot.claim.as_ref()?;
-    let (name, spec) = (claim.name_any(), claim.spec.as_ref()?);
+    let name = claim.name_any();
+    let spec = claim.spec.as_ref()?;
     if let Some(volume) = &spec.volume_name {
         let is_lost = claim.status.as_ref()?.phase.as_deref() == Some("Lost");
         return is_lost.then(|| {

@@ -24,7 +24,8 @@ pub(in crate::cluster) fn node_state(slot: &Slot) -> Option<NodeState> {
 /// Reports a pod on a node that is down or deleted. Only the kubelet updates a pod's status, so such
 /// a pod may still look ready, starting or stopping.
 pub(super) fn problem(slot: &Slot) -> Option<Problem> {
-    let (pod, name) = (&slot.name, slot.node_name()?);
+    let pod = &slot.name;
+    let name = slot.node_name()?;
     let message = match &slot.node {
         Lookup::Unknown(_) => return None,
         Lookup::Absent => format!(

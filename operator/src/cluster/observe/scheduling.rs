@@ -88,7 +88,8 @@ pub(super) fn problem(slot: &Slot, pod: &Pod) -> Option<Problem> {
 
 fn gate(pod: &Pod) -> Option<String> {
     let gate = &pod.spec.as_ref()?.scheduling_gates.as_ref()?.first()?.name;
-    let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());
+    let name = pod.name_any();
+    let namespace = pod.namespace().unwrap_or_default();
     Some(format!(
         "it has the scheduling gate {gate}. Check the controller that added it, or run \
          `kubectl patch pod {name} -n {namespace} -p '{{\"spec\":{{\"schedulingGates\":null}}}}'`"
@@ -133,7 +134,8 @@ fn explain_among(
     affinity: Option<&NodeSelector>,
     verdict: &str,
 ) -> String {
-    let (mut fitting, mut misfits) = (Vec::new(), Vec::new());
+    let mut fitting = Vec::new();
+    let mut misfits = Vec::new();
     for node in allowed {
         match nodes::admits(node, spec, affinity) {
             Ok(()) => fitting.push(*node),

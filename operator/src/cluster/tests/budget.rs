@@ -234,7 +234,8 @@ async fn a_single_broker_can_be_drained_without_an_operator() {
 #[tokio::test]
 async fn the_budget_is_open_on_request_or_without_access_to_nodes() {
     let ready = World::with_topic(3).await;
-    let (mut requested, mut blind) = (ready.clone(), ready);
+    let mut requested = ready.clone();
+    let mut blind = ready;
     requested.patch_spec(json!({"disruptionBudget": "Open"}));
     blind.forbidden_paths.push("/api/v1/nodes".to_owned());
     for mut world in [requested, blind] {

@@ -268,7 +268,8 @@ async fn the_annotation_is_rejected_in_the_spec() {
 async fn an_edit_moves_a_broker_of_a_tainted_or_deleted_node_only_if_it_is_the_cause() {
     let mut before = three_brokers(Binding::Node).await;
     add_pool(&mut before, &["a", "b", "c"]);
-    let (mut tainted, mut deleted) = (before.clone(), before.clone());
+    let mut tainted = before.clone();
+    let mut deleted = before.clone();
     tainted.taint_node("node-1", "maintenance", "true", "NoSchedule");
     deleted.delete_node("node-1");
     for mut world in [tainted.clone(), deleted] {

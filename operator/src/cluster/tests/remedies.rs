@@ -301,7 +301,8 @@ async fn a_pod_that_is_larger_than_its_node_is_to_request_less() {
 #[tokio::test]
 async fn node_pressure_is_named_at_the_eviction_and_afterwards() {
     let mut world = three_brokers(Binding::Node).await;
-    let (path, taint) = (node_path("node-1"), "node.kubernetes.io/disk-pressure");
+    let path = node_path("node-1");
+    let taint = "node.kubernetes.io/disk-pressure";
     let healthy = world.objects[&path].clone();
     world.taint_node("node-1", taint, "", "NoSchedule");
     let conditions = &mut world.objects.get_mut(&path).unwrap()["status"]["conditions"];

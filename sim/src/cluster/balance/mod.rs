@@ -5,7 +5,9 @@ mod loads;
 
 use std::collections::BTreeMap;
 
-use headwater_core::placement::{BalancePolicy, Balancer, BalancerStatus, LoadReports, Pause};
+use headwater_core::placement::{
+    BalancePolicy, Balancer, BalancerStatus, LoadReports, Loads, Pause,
+};
 
 use self::loads::Workload;
 use super::machine::MachineId;
@@ -74,12 +76,14 @@ impl Simulation {
                 && self.remaining_pause_ms(other).is_none()
                 && let Some(serving) = self.serving(other)
             {
-                let (image, broker) = (serving.reconciler.image(), serving.registration.broker);
+                let image = serving.reconciler.image();
+                let broker = serving.registration.broker;
                 reports.insert(broker, workload.report(image, broker, now.monotonic_ms));
             }
         }
         let image = self.metadata(id).expect("it is open").image.clone();
-        let command = balancer.tick(&image, reports, &BalancePolicy::default(), now);
+        let loads = Loads::new(&image, reports, now);
+        let command = balancer.tick(&image, loads.as_ref(), &BalancePolicy::default(), now);
         self.check.counts.count(label(balancer.status()));
         if let Some(command) = command {
             check::check_round(&image, reports, &command, workload.scenario.config);

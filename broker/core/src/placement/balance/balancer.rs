@@ -6,7 +6,7 @@ use std::fmt;
 use headwater_log::Now;
 
 use super::planner::{Budget, Goal, Planner, has_only_a_full_disk};
-use super::{BalancePolicy, Imbalance, LoadReports, Loads};
+use super::{BalancePolicy, Imbalance, Loads, UnknownLoad};
 use crate::ids::BrokerId;
 use crate::limits::MOVES_PER_COMMAND_MAX;
 use crate::metadata::{Broker, Command, Image, MoveReplicas, ReplicaMove};
@@ -94,18 +94,18 @@ impl Balancer {
     }
 
     /// Returns the command that starts the next round or cancels a part of it, if one is due.
-    /// `image` must be current.
+    /// `image` must be current, and `loads` must be based on it.
     ///
     /// The caller proposes the command once, and does not retry it. Each round is planned from the
     /// image, so the next tick makes up for a command that was lost or rejected.
     pub fn tick(
         &mut self,
         image: &Image,
-        reports: &LoadReports,
+        loads: Result<&Loads, &UnknownLoad>,
         policy: &BalancePolicy,
         now: Now,
     ) -> Option<Command> {
-        match self.next_round(image, reports, policy, now) {
+        match self.next_round(image, loads, policy, now) {
             Ok(moves) => moves.map(|moves| Command::MoveReplicas(MoveReplicas { moves })),
             Err(pause) => {
                 self.phases.clear();
@@ -118,7 +118,7 @@ impl Balancer {
     fn next_round(
         &mut self,
         image: &Image,
-        reports: &LoadReports,
+        loads: Result<&Loads, &UnknownLoad>,
         policy: &BalancePolicy,
         now: Now,
     ) -> Result<Option<Vec<ReplicaMove>>, Pause> {
@@ -131,7 +131,8 @@ impl Balancer {
             self.status = BalancerStatus::Moving;
             return Ok(None);
         }
-        // An administrator may have stopped the round, and needs the delay to act on the reason.
+        // A move that has missed its target was probably stopped by an administrator. Start the delay
+        // again, so that there is time to act before the same move is planned.
         let has_missed = |it: &ReplicaMove| {
             let partition = image.partition(it.partition);
             partition.is_some_and(|partition| partition.replicas != it.replicas)
@@ -139,12 +140,12 @@ impl Balancer {
         if std::mem::take(&mut self.round).iter().any(has_missed) {
             self.phases.clear();
         }
-        let loads = Loads::new(image, reports, now).map_err(|it| Pause::LoadUnknown(it.broker))?;
+        let loads = loads.map_err(|it| Pause::LoadUnknown(it.broker))?;
         let budget = Budget {
             moves: self.config.moves_max,
             bytes: self.config.bytes_max,
         };
-        let mut planner = Planner::new(image, &loads, policy, budget);
+        let mut planner = Planner::new(image, loads, policy, budget);
         self.observe(&planner, now.monotonic_ms);
         for goal in Goal::ALL {
             if self.phases.get(&goal) != Some(&Phase::Balancing) {
@@ -165,7 +166,7 @@ impl Balancer {
         }
         self.status = if !self.phases.is_empty() {
             BalancerStatus::Observing
-        } else if Imbalance::of(image, &loads, policy).is_some() {
+        } else if Imbalance::of(image, loads, policy).is_some() {
             BalancerStatus::Constrained
         } else {
             BalancerStatus::Balanced
@@ -231,7 +232,7 @@ impl Balancer {
 }
 
 /// Checks that the brokers are not in the middle of a failure or of maintenance. A full disk is no
-/// reason to wait, because moves relieve it. Neither is an absent broker without replicas.
+/// reason to wait, because moves relieve it. An absent broker without replicas is ignored too.
 fn check_brokers(image: &Image, now: Now) -> Result<(), Pause> {
     if let Some(token) = image.disruption_token()
         && now.wall_ms < token.expire_time_ms

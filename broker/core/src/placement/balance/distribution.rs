@@ -32,7 +32,8 @@ impl Item {
     }
 }
 
-/// The brokers' loads by one metric.
+/// The brokers' loads by one metric. A broker's level is its load divided by its fair share, so the
+/// mean level is 1.
 pub(super) struct Distribution {
     metric: Metric,
     hosts: BTreeMap<BrokerId, Host>,
@@ -53,9 +54,9 @@ struct Host {
 pub(super) struct Gap {
     from: BrokerId,
     to: BrokerId,
-    /// Brings one of the two to the mean or, if the mean is not between them, both to one level.
+    /// The weight that brings one of the two to the mean or, if the mean is not between them, both to one level.
     ideal: f64,
-    /// Leaves the target below the source's current level by exactly the margin.
+    /// The weight that leaves the target below the source's current level by exactly the margin.
     limit: f64,
     /// The margin, as weight on the source.
     margin: f64,
@@ -127,12 +128,14 @@ impl Distribution {
     /// mean and they are further than that from each other. The second condition matters where
     /// racks keep both from reaching the mean.
     pub(super) fn gap(&self, from: BrokerId, to: BrokerId, tolerance: f64) -> Option<Gap> {
-        let (high, low) = (self.level(from), self.level(to));
+        let high = self.level(from);
+        let low = self.level(to);
         let has_outlier = high > 1.0 + tolerance || low < 1.0 - tolerance;
         if !has_outlier || high - low <= tolerance {
             return None;
         }
-        let (from_share, to_share) = (self.share(from), self.share(to));
+        let from_share = self.share(from);
+        let to_share = self.share(to);
         let ideal = if high > 1.0 && low < 1.0 {
             ((high - 1.0) * from_share).min((1.0 - low) * to_share)
         } else {
@@ -209,7 +212,9 @@ impl Distribution {
         let items: Vec<Item> = items
             .take_while(|it| it.weight as f64 <= gap.limit)
             .collect();
-        let (mut poured, mut limit, mut lightest) = (0.0, gap.limit, None);
+        let mut poured = 0.0;
+        let mut limit = gap.limit;
+        let mut lightest = None;
         for item in items.into_iter().rev() {
             let weight = item.weight as f64;
             if weight > limit || planner.check(self.metric, item.transfer(from, to)).is_err() {
@@ -246,7 +251,8 @@ impl Distribution {
             let is_allowed = |it: &Item| planner.check(self.metric, it.transfer(from, to)).is_ok();
             self.items_of(from).filter(is_allowed).collect()
         };
-        let (outgoing, incoming) = (allowed(from, to), allowed(to, from));
+        let outgoing = allowed(from, to);
+        let incoming = allowed(to, from);
         let ideal = gap.ideal.clamp(gap.margin, gap.limit);
         let neighbors = |heavy: Item| {
             let wanted = heavy.weight as f64 - ideal;

@@ -78,7 +78,8 @@ pub fn rebalance_by_load(
     let mut planner = Planner::new(&draft.image, loads, policy, Budget::UNLIMITED);
     for goal in Goal::ALL {
         match goal {
-            // Counts have no noise, and these moves copy little or nothing.
+            // These goals need no threshold: counts do not fluctuate as sizes and rates do, and their
+            // moves copy little or nothing.
             Goal::Racks | Goal::EmptyReplicas | Goal::IdleLeaders => planner.pursue(goal, 0.0),
             Goal::DiskUse | Goal::LeaderTraffic if planner.is_due(goal) => {
                 planner.pursue(goal, policy.tolerance());

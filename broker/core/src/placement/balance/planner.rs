@@ -13,6 +13,8 @@ use crate::placement::{Layout, PartitionLayout};
 /// during the copy.
 pub(super) const HEADROOM_DIVISOR: u64 = 10;
 
+/// The goals, in the order in which they are pursued.
+///
 /// No goal undoes an earlier one: no move worsens the spread over racks, a partition is either
 /// empty or not and either idle or not, and leader changes move no replicas.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -212,7 +214,8 @@ impl<'a> Planner<'a> {
     /// Returns how many other replicas share the moved replica's rack, before and after the move.
     fn rack_crowding(&self, Transfer { index, from, to }: Transfer) -> (usize, usize) {
         let entry = self.layout.partitions.get(index);
-        let (replicas, racks) = (entry.map_or(&[][..], |it| &it.replicas), &self.layout.racks);
+        let replicas = entry.map_or(&[][..], |it| &it.replicas);
+        let racks = &self.layout.racks;
         let stays_in_rack = racks.replicas_in_rack(to, &[from]);
         (
             racks.replicas_in_rack(from, replicas),

@@ -123,7 +123,8 @@ impl Cluster {
         let mut reports: LoadReports = self.capacities.iter().map(empty).collect();
         for (key, partition) in self.image.all_partitions() {
             for id in &partition.replicas {
-                let (report, mut load) = (reports.get_mut(id).unwrap(), self.partitions[&key]);
+                let report = reports.get_mut(id).unwrap();
+                let mut load = self.partitions[&key];
                 load.leader_bytes_per_second *= u64::from(partition.leader == Some(*id));
                 report.free_bytes = report.free_bytes.saturating_sub(load.size_bytes);
                 report.replicas.insert(key, load);
@@ -215,7 +216,12 @@ impl Cluster {
 
     fn tick(&mut self, balancer: &mut Balancer) -> Option<Command> {
         self.now_ms += TICK_MS;
-        balancer.tick(&self.image, &self.reports(), &self.policy, self.now())
+        self.tick_with(balancer, &self.reports())
+    }
+
+    fn tick_with(&self, balancer: &mut Balancer, reports: &LoadReports) -> Option<Command> {
+        let loads = Loads::new(&self.image, reports, self.now());
+        balancer.tick(&self.image, loads.as_ref(), &self.policy, self.now())
     }
 
     /// Runs the balancer until it has nothing left to do, and returns the cost of each round.
@@ -223,7 +229,8 @@ impl Cluster {
         let mut rounds = Vec::new();
         for _ in 0..1_000 {
             if let Some(command) = self.tick(balancer) {
-                let (before, loads) = (self.image.clone(), self.loads());
+                let before = self.image.clone();
+                let loads = self.loads();
                 self.apply(command);
                 let plan = crate::placement::Plan::between(&before, &self.image);
                 rounds.push(Cost::of(&plan, &before, &loads));

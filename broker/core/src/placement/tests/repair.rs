@@ -1,5 +1,7 @@
 //! Repairs on whole images.
 
+use headwater_log::PartitionKey;
+
 use crate::ids::BrokerId;
 use crate::metadata::testing::{cluster, create, peer};
 use crate::metadata::{AdminState, Command, Image, ReplicaMove};
@@ -29,6 +31,14 @@ fn start(image: &mut Image, operation: Operation) {
     for command in operation.plan(image, &Default::default()).unwrap().commands {
         image.apply(&command).unwrap();
     }
+}
+
+fn start_move(image: &mut Image, partition: PartitionKey, target: &[u32]) {
+    let replica_move = ReplicaMove {
+        partition,
+        replicas: ids(target),
+    };
+    start(image, Operation::Move(replica_move));
 }
 
 /// Repairs, checks that nothing is left to start, and returns each partition's target.
@@ -101,14 +111,7 @@ fn two_brokers_are_repaired_together_or_in_turn() {
 fn a_move_to_a_dead_broker_returns_to_the_broker_that_has_the_log() {
     let mut image = with_partitions(5, &[&[1, 2, 5]]);
     let (partition, _) = image.all_partitions().next().unwrap();
-    let replicas = ids(&[1, 2, 4]);
-    start(
-        &mut image,
-        Operation::Move(ReplicaMove {
-            partition,
-            replicas,
-        }),
-    );
+    start_move(&mut image, partition, &[1, 2, 4]);
     fence(&mut image, 4);
     assert_eq!(repair(&mut image, &[4]), [[1, 2, 5]]);
 }
@@ -118,14 +121,7 @@ fn a_queued_move_to_another_dead_broker_does_not_fail_the_repair() {
     let count = crate::limits::REPLICAS_CATCHING_UP_MAX + 1;
     let mut image = with_partitions(6, &vec![&[1, 2, 3][..]; count]);
     for partition in Vec::from_iter(image.all_partitions().map(|(key, _)| key)) {
-        let replicas = ids(&[1, 2, 4]);
-        start(
-            &mut image,
-            Operation::Move(ReplicaMove {
-                partition,
-                replicas,
-            }),
-        );
+        start_move(&mut image, partition, &[1, 2, 4]);
     }
     fence(&mut image, 4);
     fence(&mut image, 2);

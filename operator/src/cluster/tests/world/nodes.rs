@@ -252,10 +252,8 @@ impl World {
         let Some(node) = self.node_of(pod) else {
             return false;
         };
-        let (pod, node) = (
-            &self.objects[&pod_path(pod)],
-            &self.objects[&node_path(&node)],
-        );
+        let pod = &self.objects[&pod_path(pod)];
+        let node = &self.objects[&node_path(&node)];
         let mut taints = items(&node["spec"]["taints"]).filter(|it| it["effect"] == "NoExecute");
         !is_terminating(pod)
             && taints.any(|taint| {

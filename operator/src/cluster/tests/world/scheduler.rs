@@ -167,7 +167,8 @@ impl World {
                 .map(|(why, count)| format!("{count} {why}"));
             let mut reasons: Vec<String> = counted.collect();
             reasons.sort();
-            let (count, reasons) = (self.nodes().count(), reasons.join(", "));
+            let count = self.nodes().count();
+            let reasons = reasons.join(", ");
             format!(
                 "0/{count} nodes are available: {reasons}. preemption: 0/{count} nodes are \
                  available: {count} Preemption is not helpful for scheduling."

@@ -52,7 +52,8 @@ impl World {
             set.clone()
         });
         for (ordinal, name) in (0..).zip(pod_names()) {
-            let (pod, claim) = (pod_path(&name), claim_path(&name));
+            let pod = pod_path(&name);
+            let claim = claim_path(&name);
             let is_surplus = set.is_some() && ordinal >= self.pod_count();
             // A claim that is being deleted is kept only while a scheduled pod uses it.
             let is_released = self.objects.get(&claim).is_some_and(is_terminating)

@@ -37,7 +37,8 @@ fn a_partition_larger_than_the_budget_moves_alone() {
 
 #[test]
 fn the_next_round_waits_for_the_last_and_a_lost_round_is_planned_again() {
-    let (mut cluster, mut balancer) = (skewed_cluster(), eager_balancer());
+    let mut cluster = skewed_cluster();
+    let mut balancer = eager_balancer();
     let lost = cluster.tick(&mut balancer).unwrap();
     assert_eq!(cluster.tick(&mut balancer).as_ref(), Some(&lost));
     cluster.apply(lost);
@@ -71,14 +72,15 @@ fn the_delay_restarts_when_the_imbalance_ends_or_a_pause_begins() {
     set_sizes(&mut cluster, 5 * GIB);
     observe(&mut cluster, &mut balancer);
     let none = LoadReports::new();
-    balancer.tick(&cluster.image, &none, &cluster.policy, cluster.now());
+    cluster.tick_with(&mut balancer, &none);
     observe(&mut cluster, &mut balancer);
     assert!(cluster.tick(&mut balancer).is_some());
 }
 
 #[test]
 fn failures_and_maintenance_pause_the_balancer() {
-    let (image, broker) = (skewed_cluster().image, BrokerId(4));
+    let image = skewed_cluster().image;
+    let broker = BrokerId(4);
     let set_admin_state = |admin_state| Command::SetAdminState {
         broker,
         admin_state,
@@ -113,14 +115,16 @@ fn failures_and_maintenance_pause_the_balancer() {
 
 #[test]
 fn a_missing_or_stale_report_pauses_the_balancer() {
-    let (mut cluster, broker) = (skewed_cluster(), BrokerId(5));
+    let mut cluster = skewed_cluster();
+    let broker = BrokerId(5);
     cluster.now_ms = 61_000;
-    let (mut missing, mut stale) = (cluster.reports(), cluster.reports());
+    let mut missing = cluster.reports();
+    let mut stale = cluster.reports();
     missing.remove(&broker);
     stale.get_mut(&broker).unwrap().requested_ms = 0;
     for reports in [missing, stale] {
         let mut balancer = eager_balancer();
-        let command = balancer.tick(&cluster.image, &reports, &cluster.policy, cluster.now());
+        let command = cluster.tick_with(&mut balancer, &reports);
         let paused = BalancerStatus::Paused(Pause::LoadUnknown(broker));
         assert_eq!((command, balancer.status()), (None, paused));
     }
@@ -163,7 +167,8 @@ fn leaders_stay_when_the_traffic_stops() {
 
 #[test]
 fn a_move_to_a_disk_that_has_filled_up_is_cancelled() {
-    let (mut cluster, mut balancer) = (Cluster::new(2), eager_balancer());
+    let mut cluster = Cluster::new(2);
+    let mut balancer = eager_balancer();
     let keys = cluster.add(4, &[1], GIB);
     let round = cluster.tick(&mut balancer).unwrap();
     cluster.apply(round);

@@ -44,7 +44,8 @@ fn automatic_balancing_is_reported_only_if_it_cannot_help() {
 
 #[test]
 fn neither_a_drain_nor_an_unfinished_move_hides_a_full_disk() {
-    let (mut drained, mut moving) = (lopsided_cluster(6), lopsided_cluster(6));
+    let mut drained = lopsided_cluster(6);
+    let mut moving = lopsided_cluster(6);
     drained.apply(Command::SetAdminState {
         broker: BrokerId(1),
         admin_state: AdminState::Drained,
@@ -56,7 +57,8 @@ fn neither_a_drain_nor_an_unfinished_move_hides_a_full_disk() {
     moving.add_broker("", "0.1.0");
     assert!(message(&moving, None).ends_with("have not finished"));
     let cost = Cost::of(&Default::default(), &moving.image, &moving.loads());
-    let (before, after) = (cost.brokers[0].before, cost.brokers[0].after);
+    let before = cost.brokers[0].before;
+    let after = cost.brokers[0].after;
     assert_eq!((before.disk_bytes, after.disk_bytes), (60 * GIB, 30 * GIB));
 }
 

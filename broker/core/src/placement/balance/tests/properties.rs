@@ -30,7 +30,8 @@ fn clusters() -> impl Strategy<Value = Cluster> {
 }
 
 fn topics(broker_count: usize) -> impl Strategy<Value = Vec<(Vec<BrokerId>, u64, u64)>> {
-    let (sizes, rates) = (select(&[0, 1, 10, 100][..]), select(&[0, 1, 20][..]));
+    let sizes = select(&[0, 1, 10, 100][..]);
+    let rates = select(&[0, 1, 20][..]);
     (1..=3_usize, sizes, rates).prop_flat_map(move |(factor, size, rate)| {
         let brokers: Vec<BrokerId> = (1..=broker_count as u32).map(BrokerId).collect();
         let replicas = subsequence(brokers, factor).prop_shuffle();
@@ -129,7 +130,8 @@ proptest! {
         mut cluster in clusters(),
         patterns in vec(vec(995..=1_005_u64, 7..20), 2),
     ) {
-        let (quiet, mut balancer) = (cluster.partitions.clone(), eager_balancer());
+        let quiet = cluster.partitions.clone();
+        let mut balancer = eager_balancer();
         let mut rounds_in_period = || {
             let rounds = patterns.iter().map(|noise| {
                 cluster.partitions = quiet.clone();
