@@ -365,6 +365,9 @@ pub const TRANSFER_BACKOFF_MS_MIN: u64 = 2 * TRANSFER_TIMEOUT_MS;
 /// The backoff after failed transfers doubles up to this limit. Each new attempt to use the bucket
 /// may delay commits by [`TRANSFER_TIMEOUT_MS`].
 pub const TRANSFER_BACKOFF_MS_MAX: u64 = 64_000;
+/// A topic whose producer is limited by the bucket's latency replicates directly for at least this
+/// long.
+pub const TRANSFER_HOLD_MS_MIN: u64 = 60_000;
 /// Failed transfers are forgotten this long after the end of their backoff.
 pub const TRANSFER_RECOVERY_MS: u64 = 5_000;
 /// Interval at which used transfer objects are deleted.

@@ -203,6 +203,9 @@ findings! {
     BucketReplicationBypassed "BUCKET_REPLICATION_BYPASSED" Warning,
         "Topics with `replication_transport: bucket` replicate directly, because transfers keep failing or the broker has no shared tier or no rack. No record is at risk, but traffic between zones rises.",
         "check the store's latency, and the tier, credentials and memory of each broker; the leader retries automatically";
+    BucketReplicationUnsuitable "BUCKET_REPLICATION_UNSUITABLE" Warning,
+        "A topic with `replication_transport: bucket` replicates directly, because its producers have too little in flight for the bucket's latency. They get the direct path's latency, but no traffic is saved.",
+        "in Java, set batch.size=262144 and linger.ms=50. With idempotent librdkafka, write to at most five partitions per broker from each producer, or set enable.idempotence=false and accept duplicates. The leader tries the bucket again within 16 minutes";
     TierBacklog "TIER_BACKLOG" Warning,
         "Uploads are slower than the producers, or a sealed segment has waited 15 minutes for upload.",
         "check the store and its network; if they are healthy, raise the memory limit or tier.upload_concurrency";

@@ -29,7 +29,7 @@ impl Simulation {
             .as_ref()
             .filter(|it| it.is_active() && !replication.is_flushing)?;
         let lookup = |key| serving.replicas.partitions.get(&key)?.published();
-        let flush = packer.tick(process.clock.now().monotonic_ms, image, lookup)?;
+        let flush = packer.tick(process.clock.now(), image, lookup)?;
         replication.is_flushing = true;
         let process = process.id;
         self.continue_flush(process, flush);

@@ -58,6 +58,8 @@ impl Scenario {
                 object_bytes: *rng.choose(&[300, 2_000, 1 << 20]),
                 put_cost_bytes: *rng.choose(&[0, 0, 150]),
                 get_cost_bytes: *rng.choose(&[0, 10]),
+                // Long enough for its confirmation, and short enough to end within a run.
+                hold_ms_min: 4_000,
             },
             latency_ms_max: *rng.choose(&[10, 100, 400]),
             faults,

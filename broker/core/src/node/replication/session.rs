@@ -317,10 +317,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             references,
         };
         if let Some(offers) = self.offers.as_ref().filter(|_| planned.is_routed) {
-            offers.on_sent(
-                response.batches.len() + response.referenced_bytes(),
-                now.monotonic_ms,
-            );
+            offers.on_sent(&response, now);
         }
         partition.sent_bounds = Some(bounds(&planned.published));
         partition.lacks_response = false;

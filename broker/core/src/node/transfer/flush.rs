@@ -6,13 +6,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use headwater_log::PartitionKey;
+use headwater_log::{Now, PartitionKey};
 use headwater_record::Offset;
 
+use super::holds::Flushed;
 use super::index::{Extent, FollowerOffer, Object};
 use super::messages::{ObjectId, ObjectRange, Offer, checksum};
 use super::packer::Packer;
-use crate::ids::BrokerId;
+use crate::ids::{BrokerId, TopicId};
 use crate::node::{PublishedState, lock};
 
 /// Packs records into transfer objects. One flush handles the new records that one tick of the
@@ -21,7 +22,7 @@ use crate::node::{PublishedState, lock};
 pub struct Flush {
     packer: Arc<Packer>,
     sources: VecDeque<Source>,
-    started_ms: u64,
+    started: Now,
 }
 
 /// The records to pack from one partition: from an offset to the end of a view of its log.
@@ -48,14 +49,14 @@ struct Part {
 }
 
 impl Flush {
-    pub(super) fn new(packer: Arc<Packer>, mut sources: Vec<Source>, started_ms: u64) -> Flush {
+    pub(super) fn new(packer: Arc<Packer>, mut sources: Vec<Source>, started: Now) -> Flush {
         // A follower downloads one byte range of the object. Put partitions with the same followers
         // next to each other, so that the range holds few batches that the follower does not need.
         sources.sort_by(|left, right| left.followers.cmp(&right.followers));
         Flush {
             packer,
             sources: sources.into(),
-            started_ms,
+            started,
         }
     }
 
@@ -119,6 +120,11 @@ impl Flush {
         let object = self.describe(id, &parts, bytes);
         let state = &mut *lock(&self.packer.state);
         state.version += 1;
+        for (topic, flushed) in by_topic(&parts, bytes, object.is_some()) {
+            state
+                .holds
+                .on_flushed(topic, flushed, &self.packer.config, self.started);
+        }
         for Part { source, end, bytes } in parts {
             if let Some(tail) = state.index.tail(source.key, &source.published) {
                 tail.flushed_end = tail.flushed_end.max(end);
@@ -170,9 +176,30 @@ impl Flush {
             )
         });
         Some(Object {
-            flushed_ms: self.started_ms,
+            flushed_ms: self.started.monotonic_ms,
             is_uploaded: false,
             offers: offers.collect(),
         })
     }
+}
+
+/// Returns each topic's share of an object, with the timestamp of its oldest record.
+fn by_topic(parts: &[Part], object: &Bytes, is_uploaded: bool) -> BTreeMap<TopicId, Flushed> {
+    let mut topics = BTreeMap::new();
+    for part in parts {
+        let batches = object.slice(part.bytes.clone().unwrap_or_default());
+        let Some(first) = headwater_record::headers(&batches).next() else {
+            continue;
+        };
+        let flushed = topics
+            .entry(TopicId(part.source.key.topic))
+            .or_insert(Flushed {
+                bytes: 0,
+                timestamp_ms: first.base_timestamp_ms,
+                is_uploaded,
+            });
+        flushed.bytes += batches.len();
+        flushed.timestamp_ms = flushed.timestamp_ms.min(first.base_timestamp_ms);
+    }
+    topics
 }

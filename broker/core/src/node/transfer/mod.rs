@@ -15,6 +15,7 @@
 
 mod backoff;
 mod flush;
+mod holds;
 mod index;
 mod messages;
 mod offers;

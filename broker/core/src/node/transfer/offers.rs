@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
+use headwater_log::{Now, PartitionKey};
 use headwater_record::Offset;
 
 use super::backoff::Step;
@@ -13,10 +13,10 @@ use super::index::{Extent, Tail};
 use super::messages::{Download, Notices, ObjectRange};
 use super::packer::Packer;
 use super::policy::remote_followers;
-use crate::ids::BrokerId;
+use crate::ids::{BrokerId, TopicId};
 use crate::limits::TRANSFER_TIMEOUT_MS;
 use crate::metadata::Image;
-use crate::node::{PublishedState, lock};
+use crate::node::{FetchResponse, PublishedState, lock};
 
 /// Tracks the transfer objects that the leader has offered to the follower of one replication
 /// stream.
@@ -146,7 +146,7 @@ impl Offers {
         }
         let packer = self.packer.clone();
         let state = &mut *lock(&packer.state);
-        let is_packing = state.packs_for(self.follower, &packer.config, now_ms);
+        let is_packing = state.packs_for(key, self.follower, &packer.config, now_ms);
         let tail = match state.index.tail(key, published) {
             Some(tail) if from < tail.flushed_end => tail,
             _ if !is_packing => return Some(Route::Direct { limit: Offset::MAX }),
@@ -191,8 +191,13 @@ impl Offers {
 
     /// Adds a response's bytes to the measured traffic. Call it for records that are eligible for
     /// the bucket, whichever way they were sent.
-    pub(in crate::node) fn on_sent(&self, bytes: usize, now_ms: u64) {
-        lock(&self.packer.state).rate.add(bytes, now_ms);
+    pub(in crate::node) fn on_sent(&self, response: &FetchResponse, now: Now) {
+        let bytes = response.batches.len() + response.referenced_bytes();
+        let first = headwater_record::headers(&response.batches).next();
+        let timestamp_ms = first.map(|header| header.base_timestamp_ms);
+        let topic = TopicId(response.key.topic);
+        let holds = &mut lock(&self.packer.state).holds;
+        holds.on_sent(topic, bytes, timestamp_ms, &self.packer.config, now);
     }
 
     /// Returns references to the consecutive batches that start at `from` and that the follower has

@@ -3,13 +3,14 @@
 
 use std::sync::{Arc, Mutex};
 
-use headwater_log::PartitionKey;
+use headwater_log::{Now, PartitionKey};
 
 use super::backoff::{Backoffs, Failure, Step};
 use super::flush::{Flush, Source};
+use super::holds::Holds;
 use super::index::Index;
-use super::policy::{PackerConfig, RateMeter, remote_followers};
-use crate::ids::{BrokerId, Peer};
+use super::policy::{PackerConfig, remote_followers};
+use crate::ids::{BrokerId, Peer, TopicId};
 use crate::limits::TRANSFER_TIMEOUT_MS;
 use crate::metadata::Image;
 use crate::node::{PublishedState, lock};
@@ -26,7 +27,7 @@ pub struct Packer {
 pub(super) struct State {
     pub(super) index: Index,
     pub(super) backoffs: Backoffs,
-    pub(super) rate: RateMeter,
+    pub(super) holds: Holds,
     /// Increases with each change that a waiting fetch may depend on.
     pub(super) version: u64,
     /// The objects below this sequence number are deleted, or being deleted.
@@ -36,14 +37,15 @@ pub(super) struct State {
 }
 
 impl State {
-    /// Whether a follower's new records should wait for the next flush.
+    /// Whether a partition's new records for a follower should wait for the next flush.
     pub(super) fn packs_for(
         &mut self,
+        key: PartitionKey,
         follower: BrokerId,
         config: &PackerConfig,
         now_ms: u64,
     ) -> bool {
-        self.rate.bytes_per_flush(now_ms) >= config.cost_bytes(2)
+        self.holds.packs(TopicId(key.topic), config, now_ms)
             && self.backoffs.allows(follower, now_ms)
     }
 
@@ -77,11 +79,13 @@ impl Packer {
     /// flush has ended.
     pub fn tick(
         self: &Arc<Packer>,
-        now_ms: u64,
+        now: Now,
         image: &Image,
         lookup: impl Fn(PartitionKey) -> Option<Arc<PublishedState>>,
     ) -> Option<Flush> {
+        let now_ms = now.monotonic_ms;
         let state = &mut *lock(&self.state);
+        state.holds.retain(|id| image.topic_by_id(id).is_some());
         state.version += 1;
         let objects = state.index.objects.iter();
         let overdue = objects.filter(|(_, it)| !it.is_uploaded && it.is_overdue(now_ms));
@@ -100,7 +104,7 @@ impl Packer {
                 return false;
             };
             let mut followers = Vec::from_iter(remote_followers(image, key, self.leader.broker));
-            followers.retain(|it| state.packs_for(*it, &self.config, now_ms));
+            followers.retain(|it| state.packs_for(key, *it, &self.config, now_ms));
             followers.sort_unstable();
             let committed = published.high_watermark;
             let end = published.view.end();
@@ -119,7 +123,7 @@ impl Packer {
             committed < end
         });
         state.index.tails = tails;
-        (!sources.is_empty()).then(|| Flush::new(self.clone(), sources, now_ms))
+        (!sources.is_empty()).then(|| Flush::new(self.clone(), sources, now))
     }
 
     pub fn on_uploaded(&self, sequence: u64, result: Result<(), String>, now_ms: u64) {
@@ -134,6 +138,12 @@ impl Packer {
 
     pub fn failures(&self, now_ms: u64) -> Vec<Failure> {
         lock(&self.state).backoffs.failures(now_ms)
+    }
+
+    /// Returns the topics that replicate directly, because the bucket's latency has limited their
+    /// producers.
+    pub fn held_topics(&self, now_ms: u64) -> Vec<TopicId> {
+        lock(&self.state).holds.held_topics(&self.config, now_ms)
     }
 
     /// Returns the number of backoffs that have started since the last call.

@@ -5,18 +5,20 @@ use headwater_log::PartitionKey;
 
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{
-    TRANSFER_GET_COST_BYTES, TRANSFER_INTERVAL_MS, TRANSFER_OBJECT_BYTES, TRANSFER_PUT_COST_BYTES,
-    TRANSFER_RATE_WINDOW_MS,
+    TRANSFER_GET_COST_BYTES, TRANSFER_HOLD_MS_MIN, TRANSFER_INTERVAL_MS, TRANSFER_OBJECT_BYTES,
+    TRANSFER_PUT_COST_BYTES, TRANSFER_RATE_WINDOW_MS,
 };
 use crate::metadata::{Image, ReplicationTransport, Topic};
 
-/// The sizes and costs of objects. They are configurable so that the simulator can scale them down.
+/// The sizes and costs of objects, and the length of a hold. They are configurable so that the simulator can scale them down.
 #[derive(Clone, Copy, Debug)]
 pub struct PackerConfig {
     /// The target size of an object. The last batch may exceed it.
     pub object_bytes: usize,
     pub put_cost_bytes: usize,
     pub get_cost_bytes: usize,
+    /// The time for which a topic replicates directly after the bucket has limited its producer.
+    pub hold_ms_min: u64,
 }
 
 impl Default for PackerConfig {
@@ -25,6 +27,7 @@ impl Default for PackerConfig {
             object_bytes: TRANSFER_OBJECT_BYTES,
             put_cost_bytes: TRANSFER_PUT_COST_BYTES,
             get_cost_bytes: TRANSFER_GET_COST_BYTES,
+            hold_ms_min: TRANSFER_HOLD_MS_MIN,
         }
     }
 }
@@ -33,6 +36,11 @@ impl PackerConfig {
     /// Returns the cost of one upload and its downloads, expressed in bytes of direct traffic.
     pub(super) fn cost_bytes(&self, follower_count: usize) -> usize {
         self.put_cost_bytes + follower_count * self.get_cost_bytes
+    }
+
+    /// Whether this much traffic per flush interval pays for an object with two followers.
+    pub(super) fn pays(&self, bytes_per_flush: usize) -> bool {
+        bytes_per_flush >= self.cost_bytes(2)
     }
 }
 

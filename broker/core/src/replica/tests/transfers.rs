@@ -146,9 +146,7 @@ impl Stream {
         assert_eq!(self.responses(), []);
         self.leader.now.monotonic_ms += elapsed_ms;
         let lookup = |_| self.published.published();
-        let mut flush = self
-            .packer
-            .tick(self.leader.now.monotonic_ms, &self.image, lookup)?;
+        let mut flush = self.packer.tick(self.leader.now, &self.image, lookup)?;
         flush.next_upload(|_| has_memory)
     }
 

@@ -1,5 +1,6 @@
 //! Health findings about problems with replication through the bucket.
 
+use headwater_core::metadata::Topic;
 use headwater_core::node::transfer::{Failure, Step, uses_bucket};
 use headwater_tier::StoreErrorKind;
 
@@ -9,8 +10,30 @@ use crate::runtime::findings::{Finding, FindingReason};
 impl Broker {
     pub(super) fn transfer_findings(&self) -> Vec<Finding> {
         let mut findings = self.bypass_findings();
+        findings.extend(self.hold_findings());
         findings.extend(self.sweep_finding());
         findings
+    }
+
+    fn hold_findings(&self) -> Vec<Finding> {
+        let Some(transfers) = &self.transfers else {
+            return Vec::new();
+        };
+        let image = self.image();
+        let held = transfers.packer.held_topics(self.now().monotonic_ms);
+        let topics = held.into_iter().filter_map(|id| image.topic_by_id(id));
+        let finding = |topic: &Topic| {
+            let message = format!(
+                "broker {} replicates it directly, because its producers could not keep their rate while commits waited for the bucket",
+                self.identity.broker_id
+            );
+            Finding::new(
+                FindingReason::BucketReplicationUnsuitable,
+                topic.name.to_string(),
+                message,
+            )
+        };
+        topics.map(finding).collect()
     }
 
     fn sweep_finding(&self) -> Option<Finding> {

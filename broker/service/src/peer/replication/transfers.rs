@@ -96,7 +96,7 @@ impl Transfers {
             }
             ticks.tick().await;
             let lookup = |key| registry.get(key)?.published();
-            if let Some(flush) = self.packer.tick(clock.now().monotonic_ms, &image(), lookup) {
+            if let Some(flush) = self.packer.tick(clock.now(), &image(), lookup) {
                 let transfers = self.clone();
                 drop(tokio::task::spawn_blocking(move || transfers.flush(flush)).await);
             }
