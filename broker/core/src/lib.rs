@@ -12,6 +12,7 @@
 //! - [`nearest`]: reads from a follower in the consumer's rack.
 //! - [`node`]: the decisions of one broker process, which tie the other modules together.
 //! - `offset_reuse`: the safeguards for partitions in which a loss leaves no gap.
+//! - [`pacer`]: the rate of background work beside live traffic.
 //! - [`peer`]: addresses of other brokers, routing and forwarding.
 //! - [`placement`]: replica and leader placement.
 //! - [`produce`]: partitions and sequences of plain records.
@@ -100,6 +101,7 @@ pub mod names;
 pub mod nearest;
 pub mod node;
 mod offset_reuse;
+pub mod pacer;
 mod pb;
 pub mod peer;
 pub mod placement;

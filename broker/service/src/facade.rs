@@ -106,6 +106,7 @@ use crate::runtime::findings::{Finding, Findings, MissingTopics};
 use crate::runtime::memory::Memory;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::net::OpenConnections;
+use crate::runtime::priority::Priority;
 use crate::runtime::tls::Tls;
 use crate::storage::data_dir::Storage;
 pub use crate::storage::partition::fetch::{
@@ -149,6 +150,7 @@ pub struct BrokerParts {
     /// Forwards requests to other brokers. `None` if this broker has no internal listener.
     pub forwarding: Option<Arc<Forwarding>>,
     pub clock: Clock,
+    pub priority: Arc<Priority>,
     pub audit: Audit,
     /// Memory budgets for requests and responses.
     pub memory: Memory,
@@ -177,6 +179,7 @@ pub struct Broker {
     groups: Arc<Groups>,
     forwarding: Option<Arc<Forwarding>>,
     clock: Clock,
+    priority: Arc<Priority>,
     audit: Audit,
     memory: Memory,
     producer_memory: Arc<ProducerMemory>,
@@ -241,6 +244,7 @@ impl Broker {
             groups: parts.groups,
             forwarding: parts.forwarding,
             clock: parts.clock,
+            priority: parts.priority,
             audit: parts.audit,
             memory: parts.memory,
             producer_memory: parts.producer_memory,

@@ -17,6 +17,7 @@ pub mod memory;
 pub mod metrics;
 pub mod net;
 pub mod platform;
+pub mod priority;
 pub mod secret;
 pub mod task;
 pub mod thread;

@@ -18,6 +18,7 @@ use crate::peer::ImageSource;
 use crate::runtime::clock::Clock;
 use crate::runtime::findings::{Finding, FindingReason, Findings};
 use crate::runtime::metrics::LocationMetrics;
+use crate::runtime::priority::Priority;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::message::Message;
 use crate::storage::partition::registry::Registry;
@@ -29,6 +30,7 @@ pub(crate) struct CompactionParts {
     pub(crate) registry: Arc<Registry>,
     pub(crate) image: ImageSource,
     pub(crate) clock: Clock,
+    pub(crate) priority: Arc<Priority>,
     pub(crate) findings: Findings,
     pub(crate) metrics: LocationMetrics,
 }
@@ -42,6 +44,7 @@ pub(crate) fn start(parts: CompactionParts) -> io::Result<impl Future<Output = (
         runtime: Handle::current(),
         image: parts.image,
         clock: parts.clock,
+        priority: parts.priority,
         findings: parts.findings,
         raised: Vec::new(),
         metrics: parts.metrics,
@@ -60,6 +63,7 @@ struct Driver {
     runtime: Handle,
     image: ImageSource,
     clock: Clock,
+    priority: Arc<Priority>,
     findings: Findings,
     /// The findings of the last round.
     raised: Vec<Finding>,
@@ -96,13 +100,17 @@ impl CompactorHost for Driver {
 impl Driver {
     fn run(mut self, mut compactor: Compactor, stopped: &Receiver<()>) {
         lower_priority();
+        let mut pause = Duration::ZERO;
         loop {
             let now_ms = self.clock.now().monotonic_ms;
             let wait = Duration::from_millis(compactor.next_step_ms().saturating_sub(now_ms));
-            if stopped.recv_timeout(wait) != Err(RecvTimeoutError::Timeout) {
+            if stopped.recv_timeout(wait.max(pause)) != Err(RecvTimeoutError::Timeout) {
                 return;
             }
             let output = compactor.step(self.clock.now(), &mut self);
+            pause = self
+                .priority
+                .charge(output.read_bytes + output.written_bytes);
             self.report(output);
         }
     }

@@ -50,6 +50,9 @@ pub trait PassHost: Send + Sync {
 
     async fn sleep(&self, duration_ms: u64);
 
+    /// See [`Host::background_wait_ms`](crate::driver::Host::background_wait_ms).
+    fn background_wait_ms(&self, bytes: u64) -> u64;
+
     /// See [`Host::run_blocking`](crate::driver::Host::run_blocking).
     async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>);
 

@@ -17,7 +17,7 @@ pub(super) use decode::DecodePermits;
 use futures::future::join_all;
 use headwater_boxed::boxed;
 use headwater_core::metadata::{RepairAction, ReplicaHealth};
-use headwater_log::LogError;
+use headwater_log::{LogError, Now};
 use headwater_record::Offset;
 pub(super) use memory::{DiskReads, StarvedReads};
 use tokio::time::{Instant, timeout_at};
@@ -27,7 +27,9 @@ use self::progress::FetchProgress;
 use super::{Broker, Route};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
-use crate::runtime::limits::{FETCH_GAP_READS_MAX, RESPONSE_BYTES_DEFAULT};
+use crate::runtime::limits::{
+    FETCH_GAP_READS_MAX, REPLAY_AGE_MS_MIN, REPLAY_RESPONSE_BYTES_MAX, RESPONSE_BYTES_DEFAULT,
+};
 use crate::runtime::memory::{ResponseMemory, Tenant};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadFormat};
@@ -99,6 +101,20 @@ impl PartitionRead {
         if let (Some((_, from)), Ok(_)) = (&self.entry, &self.fetched.result) {
             self.fetched = FetchedPartition::empty(*from, self.fetched.bounds);
         }
+    }
+
+    /// Whether the next record is only in the tier, or was appended long ago.
+    fn is_replay(&self, now: Now) -> bool {
+        let Some((entry, from)) = &self.entry else {
+            return false;
+        };
+        let has_records = self.fetched.bounds.is_some_and(|it| *from < it.read_end());
+        has_records
+            && entry.partition.handle.published().is_some_and(|it| {
+                let appended_ms = it.view.latest_append_ms(from.plus(1));
+                *from < it.view.local_start()
+                    || now.is_expired(appended_ms, Some(REPLAY_AGE_MS_MIN))
+            })
     }
 
     fn watch(&self, waiter: &Arc<Waiter>, index: usize) {
@@ -263,7 +279,13 @@ impl Broker {
         // Partitions that have no waiter registered, so their next update would not wake this
         // fetch.
         let mut unwatched: Vec<usize> = (0..reads.len()).collect();
-        let ((mut bytes_max, mut memory), mut gap_reads) = (reserve(), 0);
+        let (mut bytes_max, mut memory) = reserve();
+        let mut gap_reads = 0;
+        let now = self.now();
+        let is_replay = reads.iter().any(|read| read.is_replay(now));
+        if is_replay && self.priority.has_live_traffic() {
+            bytes_max = bytes_max.min(REPLAY_RESPONSE_BYTES_MAX);
+        }
         loop {
             let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tail_cache) {
                 Some(traffic) => traffic,
@@ -313,6 +335,11 @@ impl Broker {
                     };
                     self.metrics
                         .observe_fetch(sent.records, sent.batches, sent.bytes);
+                    if is_replay {
+                        self.priority.pace(traffic.bytes).await;
+                    } else if traffic.bytes > 0 {
+                        self.priority.note_live_traffic();
+                    }
                 } else {
                     reads.iter_mut().for_each(PartitionRead::discard);
                     if self.wait_for_memory(&mut memory, bytes, &reader).await {

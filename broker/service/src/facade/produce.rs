@@ -176,6 +176,7 @@ impl Broker {
                     return reply.send(Err(Rejection::StorageQuotaExceeded { max }));
                 }
                 self.storage.charge(append.batch.bytes().len());
+                self.priority.note_append(append.batch.bytes().len());
                 partition.handle.append(append, reply);
             }
             Route::Remote(remote) => {

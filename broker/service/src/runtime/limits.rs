@@ -778,3 +778,9 @@ pub(crate) const QUEUE_FILL_TIME: Duration = Duration::from_millis(5);
 /// Maximum length of a client's rack, which stays in memory during its call. Zone names on
 /// Kubernetes have at most 63 bytes.
 pub const CLIENT_RACK_BYTES_MAX: usize = 255;
+
+/// A read of records that are at least this old is a replay, and yields to live traffic.
+pub const REPLAY_AGE_MS_MIN: u64 = 10_000;
+/// The size of a replay's response beside live traffic. Verifying and sending it occupies a thread
+/// for about a millisecond, and pacing cannot shorten that.
+pub const REPLAY_RESPONSE_BYTES_MAX: usize = 1 << 20;

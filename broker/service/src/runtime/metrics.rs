@@ -68,6 +68,7 @@ pub struct Metrics {
     produced: TrafficMetrics,
     fetched: TrafficMetrics,
     pub follower_fetched_bytes: Counter,
+    pub background_wait_seconds: Counter<f64, std::sync::atomic::AtomicU64>,
     pub cross_zone: CrossZoneMetrics,
     /// Produced batches that were rejected.
     rejected_batches: Counter,
@@ -179,6 +180,11 @@ impl Metrics {
             follower_fetched_bytes: registrar.add_bytes(
                 "follower_fetched",
                 "Bytes that this broker has sent as a follower to clients in its rack",
+            ),
+            background_wait_seconds: registrar.add_seconds(
+                "background_wait",
+                "Time for which replays, uploads and compaction have yielded to live traffic, summed over them",
+                Counter::default(),
             ),
             cross_zone: CrossZoneMetrics::register(registrar),
             rejected_batches: registrar

@@ -18,12 +18,15 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use uuid::Uuid;
 
+use super::replica::TieredReplica;
 use super::{BrokerTier, store};
 use crate::metadata::MetadataHandle;
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::TIER_SMALL_REQUESTS_MAX;
 use crate::runtime::metrics::Metrics;
+use crate::runtime::priority::Priority;
 use crate::storage::data_dir::Storage;
+use crate::storage::partition::handle::PartitionHandle;
 use crate::storage::partition::registry::Registry;
 
 /// The parts of the broker that the tier's driver uses.
@@ -34,6 +37,7 @@ pub struct HostParts {
     pub registry: Arc<Registry>,
     pub storage: Arc<Storage>,
     pub clock: Clock,
+    pub priority: Arc<Priority>,
     pub metrics: Metrics,
     /// Defaults for settings that a topic does not specify.
     pub defaults: EffectiveConfig,
@@ -90,6 +94,13 @@ pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> BoxFuture<'st
     })
 }
 
+impl BrokerHost {
+    fn local_replica(&self, handle: Arc<PartitionHandle>) -> Arc<dyn LocalReplica> {
+        let priority = self.parts.priority.clone();
+        Arc::new(TieredReplica { handle, priority })
+    }
+}
+
 #[boxed]
 impl Host for BrokerHost {
     fn now(&self) -> Now {
@@ -102,6 +113,10 @@ impl Host for BrokerHost {
 
     async fn sleep(&self, duration_ms: u64) {
         tokio::time::sleep(Duration::from_millis(duration_ms)).await;
+    }
+
+    fn background_wait_ms(&self, bytes: u64) -> u64 {
+        self.parts.priority.charge(bytes).as_millis() as u64
     }
 
     fn random(&self) -> u64 {
@@ -176,11 +191,11 @@ impl Host for BrokerHost {
 
     fn replicas(&self) -> Vec<Arc<dyn LocalReplica>> {
         let handles = self.parts.registry.handles().into_iter();
-        handles.map(|handle| handle as _).collect()
+        handles.map(|handle| self.local_replica(handle)).collect()
     }
 
     fn replica(&self, key: PartitionKey) -> Option<Arc<dyn LocalReplica>> {
-        Some(self.parts.registry.get(key)?)
+        Some(self.local_replica(self.parts.registry.get(key)?))
     }
 
     fn reserve_for_upload(&self, bytes: u64) -> Option<Box<dyn Send>> {

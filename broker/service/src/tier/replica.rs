@@ -12,16 +12,22 @@ use headwater_tier::driver::{LocalReplica, ServingState};
 use headwater_tier::limits::UPLOAD_PIECE_BYTES;
 use headwater_tier::{SegmentSource, UploadJob};
 
+use crate::runtime::priority::Priority;
 use crate::storage::partition::handle::PartitionHandle;
 
+pub(super) struct TieredReplica {
+    pub(super) handle: Arc<PartitionHandle>,
+    pub(super) priority: Arc<Priority>,
+}
+
 #[boxed]
-impl LocalReplica for PartitionHandle {
+impl LocalReplica for TieredReplica {
     fn key(&self) -> PartitionKey {
-        self.key
+        self.handle.key
     }
 
     fn serving_state(&self) -> Option<ServingState> {
-        let published = self.published()?;
+        let published = self.handle.published()?;
         Some(ServingState {
             leader_epoch: published.serving_epoch?,
             log_start: published.view.log_start(),
@@ -31,12 +37,12 @@ impl LocalReplica for PartitionHandle {
     }
 
     async fn tier_view(&self) -> Option<TierView> {
-        PartitionHandle::tier_view(self).await
+        self.handle.tier_view().await
     }
 
     fn segment(self: Arc<Self>, view: LogView, job: &UploadJob) -> Box<dyn SegmentSource> {
         Box::new(LocalSegment {
-            handle: self,
+            replica: self,
             view,
             base: job.base_offset,
             end: job.end_offset,
@@ -44,13 +50,13 @@ impl LocalReplica for PartitionHandle {
     }
 
     fn retain(&self, start: Offset) {
-        PartitionHandle::retain(self, start);
+        self.handle.retain(start);
     }
 }
 
 /// Reads a sealed segment on the blocking thread pool.
 struct LocalSegment {
-    handle: Arc<PartitionHandle>,
+    replica: Arc<TieredReplica>,
     view: LogView,
     base: Offset,
     end: Offset,
@@ -59,7 +65,11 @@ struct LocalSegment {
 #[boxed]
 impl SegmentSource for LocalSegment {
     async fn context(&mut self) -> Result<SegmentContext, LogError> {
-        let context = self.handle.segment_context(self.base, self.end).await;
+        let context = self
+            .replica
+            .handle
+            .segment_context(self.base, self.end)
+            .await;
         // `None` means that the partition was closed.
         context.unwrap_or(Err(LogError::Failed))
     }
@@ -73,8 +83,9 @@ impl SegmentSource for LocalSegment {
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {
         let (view, end) = (self.view.clone(), self.end);
         let read = move || view.read_sealed(from, end, UPLOAD_PIECE_BYTES);
-        tokio::task::spawn_blocking(read)
-            .await
-            .unwrap_or(Err(LogError::Failed))
+        let slice = tokio::task::spawn_blocking(read).await;
+        let slice = slice.unwrap_or(Err(LogError::Failed))?;
+        self.replica.priority.pace(slice.bytes.len()).await;
+        Ok(slice)
     }
 }

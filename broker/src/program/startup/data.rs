@@ -37,6 +37,7 @@ use crate::runtime::limits::{
     JOURNAL_FILES_MIN,
 };
 use crate::runtime::metrics::Metrics;
+use crate::runtime::priority::Priority;
 use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
@@ -50,6 +51,7 @@ pub(super) struct OpenData {
     pub(super) ids: BrokerIdentity,
     pub(super) registration: Peer,
     pub(super) clock: Clock,
+    pub(super) priority: Arc<Priority>,
     pub(super) session: Session,
     pub(super) storage: Arc<Storage>,
     pub(super) registry: Arc<Registry>,
@@ -244,7 +246,9 @@ fn open_all(
     }
     let replication = ReplicationQueues::default();
     let check_interval = settings.storage.retention_check_interval;
+    let priority = Priority::new(metrics.background_wait_seconds.clone());
     let env = Arc::new(ShardEnv {
+        priority: priority.clone(),
         storage: storage.clone(),
         metrics: metrics.clone(),
         clock: clock.clone(),
@@ -321,6 +325,7 @@ fn open_all(
     let bytes_per_second = settings.storage.compaction_bytes_per_second;
     let compaction_limits = settings.memory.compaction_limits(bytes_per_second);
     Ok(OpenData {
+        priority,
         producer_memory,
         tenants,
         identity,

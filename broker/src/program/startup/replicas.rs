@@ -40,6 +40,7 @@ pub(super) fn run(
         memory,
         transfers,
         network_runtime: network_runtime.clone(),
+        priority: data.priority.clone(),
         clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
             // A connection runs on the runtime that creates it. This code runs on a replication

@@ -96,6 +96,7 @@ impl LogsOpen {
             groups: groups.clone(),
             forwarding: forwarding.clone(),
             clock: data.clock.clone(),
+            priority: data.priority.clone(),
             audit,
             memory,
             producer_memory: data.producer_memory.clone(),
@@ -324,6 +325,7 @@ impl LogsOpen {
             retention_check_interval: base.settings.storage.retention_check_interval,
             compaction_check_interval_ms: base.settings.storage.compaction_check_interval_ms,
             compaction_budget: data.compaction_budget.clone(),
+            priority: data.priority.clone(),
         };
         let stop = base.process.stopped.subscribe();
         base.process.tasks.push(spawn(tier::drive(parts, stop)));
@@ -352,6 +354,7 @@ impl LogsOpen {
         let compaction = compaction::start(CompactionParts {
             storage: data.storage.clone(),
             budget: data.compaction_budget.clone(),
+            priority: data.priority.clone(),
             check_interval_ms: base.settings.storage.compaction_check_interval_ms,
             registry: data.registry.clone(),
             image: data.image_source(),
@@ -413,6 +416,7 @@ impl LogsOpen {
         process.spawn_until_stop(broker.clone().enforce_storage_quotas());
         process.spawn_until_stop(broker.clone().run_mirrors());
         process.spawn_until_stop(broker.clone().run_balancer());
+        process.spawn_until_stop(data.priority.clone().run());
         process.spawn_until_stop(relieve_pressure(
             settings.memory.limit.bytes,
             open.clone(),

@@ -22,7 +22,7 @@ impl<'a> Throttle<'a> {
         }
     }
 
-    /// Counts `bytes` and waits until the rate allows them. Fails if the pass is cancelled.
+    /// Counts `bytes` and waits until the rate and the live traffic allow them. Fails if the pass is cancelled.
     pub(crate) async fn pace(&self, bytes: u64) -> Result<(), TierError> {
         let rate = self.pass.permit.limits.bytes_per_second.max(1);
         let earliest_ms = self.host.monotonic_ms().saturating_sub(THROTTLE_SLICE_MS);
@@ -30,8 +30,10 @@ impl<'a> Throttle<'a> {
         let from_us = from_us.max(earliest_ms.saturating_mul(1_000));
         let until_us = from_us.saturating_add(bytes.saturating_mul(1_000_000) / rate);
         self.allowed_at_us.store(until_us, Ordering::Relaxed);
+        let yields_until_ms = self.host.monotonic_ms() + self.host.background_wait_ms(bytes);
+        let until_ms = yields_until_ms.max(until_us / 1_000);
         while !self.pass.is_cancelled() {
-            match (until_us / 1_000).saturating_sub(self.host.monotonic_ms()) {
+            match until_ms.saturating_sub(self.host.monotonic_ms()) {
                 0 => return Ok(()),
                 wait_ms => self.host.sleep(wait_ms.min(THROTTLE_SLICE_MS)).await,
             }

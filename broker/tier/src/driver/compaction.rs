@@ -80,6 +80,10 @@ impl PassHost for DriverParts {
         self.host.sleep(duration_ms).await;
     }
 
+    fn background_wait_ms(&self, bytes: u64) -> u64 {
+        self.host.background_wait_ms(bytes)
+    }
+
     async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>) {
         self.host.run_blocking(work).await;
     }

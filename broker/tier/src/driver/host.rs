@@ -29,6 +29,9 @@ pub trait Host: Send + Sync {
 
     async fn sleep(&self, duration_ms: u64);
 
+    /// Counts `bytes` of compaction, and returns the time for which it must yield to live traffic.
+    fn background_wait_ms(&self, bytes: u64) -> u64;
+
     fn random(&self) -> u64;
 
     /// Returns a UUID that has never been used.

@@ -90,6 +90,10 @@ impl Host for SimHost {
         self.runtime.sleep(delay_ms).await;
     }
 
+    fn background_wait_ms(&self, _: u64) -> u64 {
+        0
+    }
+
     fn random(&self) -> u64 {
         self.runtime.random(|rng| rng.bits())
     }

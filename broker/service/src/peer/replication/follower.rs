@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::ids::{BrokerId, ClusterId, TopicId};
 use headwater_core::limits::REPLICATION_REFETCH_DELAY_MS;
 use headwater_core::metadata::Image;
 use headwater_core::node::transfer::Download;
@@ -32,6 +32,7 @@ use crate::runtime::limits::{
     REPLICATION_RESPONSES_IN_FLIGHT, TRANSFER_DOWNLOADS_PER_MESSAGE,
 };
 use crate::runtime::memory::FollowerMemory;
+use crate::runtime::priority::Priority;
 use crate::runtime::thread::RuntimeThread;
 use crate::storage::partition::message::{Message, ReplicationMemory};
 use crate::storage::partition::registry::Registry;
@@ -52,6 +53,7 @@ pub struct Followers {
     pub registry: Arc<Registry>,
     pub connect: Connect,
     pub clock: Clock,
+    pub priority: Arc<Priority>,
     /// Limits the total memory held by responses from all leaders.
     pub memory: FollowerMemory,
     /// Replication through the bucket. `None` unless the brokers share a tier.
@@ -188,10 +190,16 @@ impl Followers {
 
     fn deliver(&self, inputs: Vec<(PartitionKey, Input)>, memory: &ReplicationMemory) {
         let mut by_shard = BTreeMap::<usize, Vec<Message>>::new();
+        let groups_topic = (self.image)().groups_topic();
         let mut bytes = 0;
         for (key, input) in inputs {
             if let Input::Replicate(records) = &input {
-                bytes += records.batch_bytes();
+                let batch_bytes = records.batch_bytes();
+                bytes += batch_bytes;
+                // A replay commits offsets too, and must not slow itself down by that.
+                if batch_bytes > 0 && groups_topic != Some(TopicId(key.topic)) {
+                    self.priority.note_append(batch_bytes);
+                }
             }
             let messages = by_shard.entry(self.registry.shard_index(key)).or_default();
             let memory = memory.clone();

@@ -12,6 +12,7 @@ use super::message::{Message, ShardMailbox};
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::{CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL};
 use crate::runtime::metrics::Metrics;
+use crate::runtime::priority::Priority;
 use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::{FailOnPanicGuard, Storage};
 use crate::storage::replication::{FetchQueues, SharedProposals};
@@ -21,6 +22,7 @@ pub struct ShardEnv {
     pub storage: Arc<Storage>,
     pub metrics: Metrics,
     pub clock: Clock,
+    pub priority: Arc<Priority>,
     /// Interval at which segment roll, retention and background sync are checked.
     pub retention_interval: Duration,
     pub sync_interval_min: Duration,
@@ -114,9 +116,9 @@ impl SyncerThread {
             thread::sleep(FULL_RETRY_INTERVAL);
         }
         let synced = done.synced.clone();
-        self.env
-            .metrics
-            .observe_sync(started.elapsed(), synced.len());
+        let elapsed = started.elapsed();
+        self.env.metrics.observe_sync(elapsed, synced.len());
+        self.env.priority.note_sync(elapsed);
         self.shard.step_or_send(vec![Message::RoundDone(done)]);
         self.syncer.write_marks(&synced)
     }

@@ -89,6 +89,10 @@ impl PassHost for Host {
         self.0.wait(duration_ms);
     }
 
+    fn background_wait_ms(&self, _: u64) -> u64 {
+        0
+    }
+
     async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>) {
         work();
     }

@@ -45,6 +45,7 @@ use crate::runtime::memory::{
     FollowerMemory, LimitSource, Memory, MemoryLimit, MemoryNeeds, MemorySplit,
 };
 use crate::runtime::metrics::Metrics;
+use crate::runtime::priority::Priority;
 use crate::runtime::secret::Secret;
 use crate::storage::data_dir::test_storage;
 use crate::storage::partition::handle::PartitionHandle;
@@ -212,6 +213,7 @@ impl Node {
         let proposals = Arc::<SharedProposals>::default();
         let env = Arc::new(ShardEnv {
             calls: Arc::default(),
+            priority: Priority::new(Default::default()),
             storage,
             metrics: metrics.clone(),
             clock: clock.clone(),
@@ -271,6 +273,7 @@ impl Node {
             // than the budget still arrives.
             memory: FollowerMemory::new(64 << 10),
             transfers: None,
+            priority: Priority::new(Default::default()),
             network_runtime: runtime.handle().clone(),
         };
         runtime.spawn(followers.start(Box::pin(std::future::pending())).unwrap());

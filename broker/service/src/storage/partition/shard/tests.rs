@@ -60,6 +60,7 @@ impl Fixture {
         let marks = storage.env().marks.clone();
         let env = Arc::new(ShardEnv {
             calls: Arc::default(),
+            priority: crate::runtime::priority::Priority::new(Default::default()),
             storage: storage.clone(),
             metrics: Metrics::register(&mut Registry::default()),
             clock: Clock::start(None),
