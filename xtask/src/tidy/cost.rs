@@ -7,6 +7,8 @@ use crate::repository;
 // Prices in dollars.
 const CROSS_ZONE_GIB: f64 = 0.02;
 const DISK_GIB_MONTH: f64 = 0.08;
+/// The price of one MiB/s of disk throughput beyond [`DISK_RATE_INCLUDED`].
+const DISK_RATE_MONTH: f64 = 0.04;
 const BUCKET_GIB_MONTH: f64 = 0.023;
 const PUT: f64 = 5e-6;
 const GET: f64 = 0.4e-6;
@@ -20,6 +22,9 @@ const FOLLOWERS: f64 = BROKERS - 1.0;
 const GROUPS: f64 = 3.0;
 const RETENTION_HOURS: f64 = 7.0 * 24.0;
 const DISK_HEADROOM: f64 = 1.5;
+const DISK_RATE_INCLUDED: f64 = 125.0;
+/// The bytes that a disk writes for each byte of small batches, with `fsync`.
+const DISK_BYTES_PER_BYTE: f64 = 3.0;
 const SEGMENT_MIB: f64 = 128.0;
 const PART_MIB: f64 = 5.0;
 const FLUSH_INTERVAL_MS: f64 = 100.0;
@@ -72,6 +77,12 @@ fn tier(rate: f64) -> f64 {
     gib(rate, RETENTION_HOURS) * BUCKET_GIB_MONTH + rate / SEGMENT_MIB * segment * MONTH_SECONDS
 }
 
+/// The monthly price of the throughput of all disks. Each broker writes every record.
+fn disk_throughput(rate: f64) -> f64 {
+    let needed_rate = rate * DISK_BYTES_PER_BYTE * DISK_HEADROOM;
+    BROKERS * (needed_rate - DISK_RATE_INCLUDED).max(0.0) * DISK_RATE_MONTH
+}
+
 /// Returns the monthly price of the traffic, the disks, the bucket and the instances.
 fn bill(setup: Setup, rate: f64, vcpus: f64) -> [f64; 4] {
     let remote_share = FOLLOWERS / BROKERS;
@@ -93,7 +104,8 @@ fn bill(setup: Setup, rate: f64, vcpus: f64) -> [f64; 4] {
     } else {
         crossings += FOLLOWERS;
     }
-    let disks = gib(rate, disk_hours) * BROKERS * DISK_HEADROOM * DISK_GIB_MONTH;
+    let disk_space = gib(rate, disk_hours) * BROKERS * DISK_HEADROOM * DISK_GIB_MONTH;
+    let disks = disk_space + disk_throughput(rate);
     let instances = BROKERS * vcpus * VCPU_HOUR * MONTH_HOURS;
     [crossings * crossing(rate), disks, bucket, instances]
 }
@@ -147,6 +159,7 @@ fn prices() -> String {
          | traffic between zones | ${CROSS_ZONE_GIB} per GiB, half at each end | [EC2] |\n\
          | m7g instances, on demand | ${VCPU_HOUR} per vCPU and hour | [EC2] |\n\
          | gp3 disks | ${DISK_GIB_MONTH} per GiB and month | [EBS] |\n\
+         | gp3 throughput | ${DISK_RATE_MONTH} per MiB/s and month, beyond {DISK_RATE_INCLUDED} MiB/s | [EBS] |\n\
          | S3 Standard | ${BUCKET_GIB_MONTH} per GiB and month | [S3] |\n\
          | S3 requests | ${:.2} per million PUTs or listings, ${:.2} per million GETs | [S3] |\n",
         PUT * 1e6,
