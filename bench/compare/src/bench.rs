@@ -63,6 +63,8 @@ pub(crate) struct Bench {
     pub(crate) effort: Effort,
     /// Path of `headwater-floor`, unless the floors are skipped.
     floor_program: Option<PathBuf>,
+    /// Whether Kafka and NATS are measured.
+    has_peers: bool,
     servers: Vec<Server>,
     tools: Tools,
     topic_count: u64,
@@ -108,10 +110,16 @@ impl Server {
 }
 
 impl Bench {
-    pub(crate) fn new(effort: Effort, floors: Option<PathBuf>, tools: Tools) -> Bench {
+    pub(crate) fn new(
+        effort: Effort,
+        floors: Option<PathBuf>,
+        tools: Tools,
+        has_peers: bool,
+    ) -> Bench {
         Bench {
             effort,
             floor_program: floors,
+            has_peers,
             servers: vec![
                 Server::new(
                     SystemKind::Previous,
@@ -135,9 +143,13 @@ impl Bench {
         }
     }
 
-    /// Returns false for the previous release if it is skipped.
+    /// Returns false for a system that is skipped.
     pub(crate) fn has(&self, kind: SystemKind) -> bool {
-        kind != SystemKind::Previous || self.tools.previous_broker.is_some()
+        match kind {
+            SystemKind::Headwater => true,
+            SystemKind::Previous => self.tools.previous_broker.is_some(),
+            SystemKind::Kafka | SystemKind::Nats => self.has_peers,
+        }
     }
 
     /// Stops all servers. Each starts again when it is needed.

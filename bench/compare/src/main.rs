@@ -12,6 +12,7 @@ mod clusters;
 mod document;
 mod interrupt;
 mod java_client;
+mod librdkafka;
 mod metrics;
 mod plot;
 mod process;
@@ -74,6 +75,10 @@ struct Arguments {
     /// Skip the previous release
     #[arg(long)]
     no_released: bool,
+    /// Skip Kafka and NATS where a scenario also has the previous release. Use it with --output, to
+    /// check for regressions
+    #[arg(long, requires = "output")]
+    no_peers: bool,
 }
 
 fn main() -> Result<()> {
@@ -123,7 +128,12 @@ fn main() -> Result<()> {
     for program in floors.iter().chain(&previous_broker) {
         ensure!(program.is_file(), "{} does not exist", program.display());
     }
-    let mut bench = Bench::new(effort, floors, Tools::fetch(previous_broker)?);
+    let mut bench = Bench::new(
+        effort,
+        floors,
+        Tools::fetch(previous_broker)?,
+        !arguments.no_peers,
+    );
     let mut clusters = Clusters::new(&bench);
     let mut failures = Vec::new();
     for &scenario in &selected {

@@ -16,6 +16,7 @@ pub(crate) const KAFKA_VERSION: &str = "4.4.0";
 const MIRROR_MAKER_VERSION: &str = "4.3.1";
 pub(crate) const NATS_SERVER_VERSION: &str = "v2.15.2";
 pub(crate) const VERSITYGW_VERSION: &str = "v1.8.0";
+const CONFLUENT_KAFKA_VERSION: &str = "2.16.2";
 const NATS_CLI_VERSION: &str = "v0.5.1";
 
 /// Maximum time to fetch or compile one tool.
@@ -62,6 +63,24 @@ impl Tools {
         let version = format!("-Dkafka.version={MIRROR_MAKER_VERSION}");
         maven_download(&jars, &["-Pmirror-maker", &version])?;
         Ok(format!("{}/*", jars.display()))
+    }
+
+    /// Fetches librdkafka's Python package if it is missing, and returns the command that runs its
+    /// load generator.
+    pub(crate) fn librdkafka_load() -> Result<Command> {
+        let packages = cache()?.join(format!("confluent-kafka-{CONFLUENT_KAFKA_VERSION}"));
+        populate_once(&packages, |directory| {
+            let mut pip = Command::new("python3");
+            pip.args(["-m", "pip", "install", "--quiet", "--target"])
+                .arg(directory)
+                .arg(format!("confluent-kafka=={CONFLUENT_KAFKA_VERSION}"));
+            output_within(TIMEOUT, &mut pip).map(drop)
+        })?;
+        let mut python = Command::new("python3");
+        python
+            .arg(peers().join("librdkafka/load.py"))
+            .env("PYTHONPATH", packages);
+        Ok(python)
     }
 
     /// Fetches NATS if it is missing, and compiles its load generator.

@@ -12,6 +12,7 @@ use crate::metrics::{Metric, Sample};
 use crate::rounds::{Rounds, catch_panic};
 use crate::scenario::{Scenario, Target, Workload};
 use crate::slow_store::SlowStore;
+use crate::systems::SystemKind;
 
 const FLOOR: &str = "floor: 8 parallel requests of 4 MiB";
 const TOPICS: [(&str, u64); 3] = [
@@ -100,9 +101,9 @@ pub(crate) const CLOUD_BESIDE: Scenario = Scenario {
     title: "Producers beside four replays",
     description: "The latency of 2,000 fsynced records/s on the broker of `cloud-tier`, while \
          four readers each replay a topic of 12 partitions as fast as they can. The producer \
-         shares one core with the readers.",
+         shares one core with the readers. The cold read is that of all four meanwhile.",
     work: Workload::Dedicated(beside_replays),
-    columns: &[Metric::P50Us, Metric::P99Us],
+    columns: &[Metric::P50Us, Metric::P99Us, Metric::ColdReadMibPerSecond],
     targets: &[Target::RatioAtMost {
         label: "produce p99: beside four replays to alone",
         numerator: (BESIDE, Metric::P99Us),
@@ -176,27 +177,38 @@ fn beside_replays(bench: &mut Bench, rounds: &mut Rounds) {
     const REPLAYED: [&str; 4] = ["a", "b", "c", "d"];
     rounds.disable_memory_touching();
     let duration = format!("{}s", bench.scaled_count(8));
-    let broker = catch_panic(|| {
-        let broker = TieredBroker::start("2GiB")?;
+    let start = |kind: SystemKind| {
+        let broker = TieredBroker::start_with("2GiB", kind.broker_options(bench.tools()))?;
         for topic in REPLAYED {
             broker.fill(topic, bench.scaled_count(12), bench.scaled_count(1 << 28))?;
             broker.upload(topic)?;
         }
         Ok(broker)
-    });
-    let headwater = || {
-        broker
-            .as_ref()
-            .map(|it| &it.headwater)
-            .map_err(|error| anyhow!("{error:#}"))
     };
+    let subjects = [
+        (SystemKind::Headwater, ALONE, BESIDE),
+        (
+            SystemKind::Previous,
+            "Previous release, alone",
+            "Previous release, beside four replays",
+        ),
+    ];
+    let subjects = subjects.into_iter().filter(|(kind, ..)| bench.has(*kind));
+    let brokers = Vec::from_iter(
+        subjects.map(|(kind, alone, beside)| (catch_panic(|| start(kind)), alone, beside)),
+    );
     while rounds.start_next_run() {
-        rounds.measure(ALONE, || Ok((produce(headwater()?, &duration)?, "")));
-        rounds.measure(BESIDE, || {
-            Ok((
-                produce_during_reads(headwater()?, &duration, &REPLAYED)?,
-                "",
-            ))
-        });
+        for (broker, alone, beside) in &brokers {
+            let broker = || broker.as_ref().map_err(|error| anyhow!("{error:#}"));
+            rounds.measure(alone, || {
+                Ok((produce(&broker()?.headwater, &duration)?, ""))
+            });
+            rounds.measure(beside, || {
+                Ok((
+                    produce_during_reads(&broker()?.headwater, &duration, &REPLAYED)?,
+                    "",
+                ))
+            });
+        }
     }
 }

@@ -78,7 +78,7 @@ pub(crate) const REPLICAS: Scenario = Scenario {
         kafka_to(
             HEADWATER_SYNCED,
             Metric::BulkCpuUs,
-            2.0,
+            2.5,
             "three replicas, bulk: CPU of Kafka to ours, `fsync`",
         ),
         kafka_to(
@@ -87,6 +87,12 @@ pub(crate) const REPLICAS: Scenario = Scenario {
             1.5,
             "three replicas, 5,000/s: CPU of Kafka to ours, `fsync`",
         ),
+        Target::Ratio {
+            label: "three replicas, bulk: our throughput with `fsync` to Kafka's without",
+            numerator: (HEADWATER_SYNCED, Metric::BulkPerSecond),
+            denominator: (KAFKA, Metric::BulkPerSecond),
+            at_least: 1.5,
+        },
         kafka_to(
             HEADWATER,
             Metric::ConsumeCpuUs,
@@ -112,10 +118,11 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
         (SystemKind::Headwater, DurabilityClass::Fsynced),
         (SystemKind::Kafka, DurabilityClass::Unsynced),
     ];
-    if bench.has(SystemKind::Previous) && !uses_tls {
+    if !uses_tls {
         subjects.push((SystemKind::Previous, DurabilityClass::Unsynced));
         subjects.push((SystemKind::Previous, DurabilityClass::Fsynced));
     }
+    subjects.retain(|(kind, _)| bench.has(*kind));
     let [bulk, paced] = [BULK_RECORDS, PACED_RECORDS].map(|count| bench.scaled_count(count));
     let warm_up = |bench: &mut Bench, clusters: &mut Clusters, kind| -> Result<()> {
         let (runs, bulk, paced) = match kind {
@@ -137,7 +144,9 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
         Ok(())
     };
     // Kafka goes first, because its warm-up also warms the client.
-    if let Err(error) = warm_up(bench, clusters, SystemKind::Kafka) {
+    if bench.has(SystemKind::Kafka)
+        && let Err(error) = warm_up(bench, clusters, SystemKind::Kafka)
+    {
         log_progress(format_args!("Kafka failed to warm up: {error:#}"));
     }
     while rounds.start_next_run() {

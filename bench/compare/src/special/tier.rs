@@ -167,7 +167,15 @@ pub(super) fn produce_during_reads(
             .iter()
             .map(|topic| threads.spawn(move || read(topic)))
             .collect();
-        let sample = produce(headwater, duration);
+        let read_mib =
+            || headwater.broker.metric("headwater_fetched_bytes_total") / f64::from(1 << 20);
+        let before_mib = read_mib();
+        let started = Instant::now();
+        let sample = produce(headwater, duration).map(|mut sample| {
+            let rate = (read_mib() - before_mib) / started.elapsed().as_secs_f64();
+            sample.insert(Metric::ColdReadMibPerSecond, rate);
+            sample
+        });
         stop.store(true, Ordering::Relaxed);
         for reader in readers {
             reader.join().expect("the reader does not panic")?;

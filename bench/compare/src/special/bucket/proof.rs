@@ -2,11 +2,11 @@
 //! MiB/s, and that replication survives an outage of the store under that load.
 
 use anyhow::Result;
-use headwater_e2e::headwater;
+use headwater_e2e::{BrokerOptions, headwater};
 use headwater_wait::observe;
 
-use super::SECONDS;
 use super::racks::{RECORDS_PER_SECOND, Racks, WAIT, WARM_UP_RECORDS};
+use super::{PARTITIONS, SECONDS};
 use crate::metrics::{Metric, Sample};
 use crate::progress::log_progress;
 
@@ -14,7 +14,7 @@ use crate::progress::log_progress;
 const OUTAGE_SECONDS: u64 = 12;
 
 fn measure(transport: &str) -> Result<Sample> {
-    let mut racks = Racks::start(transport)?;
+    let mut racks = Racks::start(transport, PARTITIONS, &BrokerOptions::default())?;
     let count = SECONDS * RECORDS_PER_SECOND;
     let sample = racks.measure(count, |count| racks.produce(count))?;
     let [fallbacks, shortages] = ["fallbacks", "memory_shortages"]
@@ -48,7 +48,7 @@ fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
 #[test]
 #[ignore = "needs taskset and a release build"]
 fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
-    let mut racks = Racks::start("bucket")?;
+    let mut racks = Racks::start("bucket", PARTITIONS, &BrokerOptions::default())?;
     let count = 45 * RECORDS_PER_SECOND;
     let report = std::thread::scope(|threads| {
         let load = threads.spawn(|| racks.produce(count));

@@ -14,8 +14,9 @@ use crate::systems::{BROKERS, Headwater, LoadReport, Records, System as _, block
 
 pub(super) const RECORD_BYTES: u64 = 1 << 10;
 pub(super) const RECORDS_PER_SECOND: u64 = 10 << 10;
-/// Three seconds of records. A leader needs up to two seconds of traffic before it uses the bucket.
-pub(super) const WARM_UP_RECORDS: u64 = 3 * RECORDS_PER_SECOND;
+/// Six seconds of records. A leader needs up to two seconds of traffic before it uses the bucket, and
+/// three more to find that the bucket limits the producer.
+pub(super) const WARM_UP_RECORDS: u64 = 6 * RECORDS_PER_SECOND;
 pub(super) const WAIT: Wait = Wait::seconds(90).every_ms(200);
 
 pub(super) struct Racks {
@@ -27,7 +28,8 @@ impl Racks {
     pub(super) const TOPIC: &str = "t";
 
     /// Starts the store and the brokers, and creates the topic with this replication transport.
-    pub(super) fn start(transport: &str) -> Result<Racks> {
+    /// `build` selects the brokers' program.
+    pub(super) fn start(transport: &str, partitions: u32, build: &BrokerOptions) -> Result<Racks> {
         let store = SlowStore::start()?;
         let credentials = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
         let headwater = Headwater::start_cluster_with(|index| BrokerOptions {
@@ -39,7 +41,7 @@ impl Racks {
             environment: credentials
                 .map(|name| (name.to_owned(), "any".to_owned()))
                 .into(),
-            ..BrokerOptions::default()
+            ..build.clone()
         });
         // Wait for all brokers, because one that is still fenced would lead no partition of the
         // topic.
@@ -53,7 +55,7 @@ impl Racks {
         })?;
         let topic = Racks::TOPIC;
         headwater.broker.run(&format!(
-            "topic create {topic} -p 6 -r 3 --tiering=false --replication-transport {transport}"
+            "topic create {topic} -p {partitions} -r 3 --tiering=false --replication-transport {transport}"
         ));
         let racks = Racks { headwater, store };
         WAIT.try_until_blocking("all replicas are in sync", || {
@@ -125,23 +127,16 @@ impl Racks {
             explained >= 2.0 * bytes,
             "only {explained} replicated bytes were counted"
         );
+        // A report may cover only the records after its own warm-up.
+        let seconds = report.seconds * count as f64 / report.records as f64;
         let ms = |us: Option<f64>| us.map(|us| us / 1e3).context("no latency in the report");
         Ok(Sample::from([
             (Metric::PeerBytesPerByte, peer_bytes as f64 / bytes),
             (Metric::P50Ms, ms(report.p50_us)?),
             (Metric::P99Ms, ms(report.p99_us)?),
-            (
-                Metric::MibPerSecond,
-                bytes / f64::from(1 << 20) / report.seconds,
-            ),
-            (
-                Metric::PutsPerSecond,
-                (puts - requests[0]) as f64 / report.seconds,
-            ),
-            (
-                Metric::GetsPerSecond,
-                (gets - requests[1]) as f64 / report.seconds,
-            ),
+            (Metric::MibPerSecond, bytes / f64::from(1 << 20) / seconds),
+            (Metric::PutsPerSecond, (puts - requests[0]) as f64 / seconds),
+            (Metric::GetsPerSecond, (gets - requests[1]) as f64 / seconds),
             (
                 Metric::CpuUsPerRecord,
                 (usage(&pids)?.cpu_seconds - cpu.cpu_seconds) * 1e6 / count as f64,

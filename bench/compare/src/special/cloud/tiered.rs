@@ -30,6 +30,11 @@ fn mib(bytes: u64) -> f64 {
 
 impl TieredBroker {
     pub(super) fn start(memory_limit: &str) -> Result<TieredBroker> {
+        TieredBroker::start_with(memory_limit, BrokerOptions::default())
+    }
+
+    /// `build` selects the broker's program.
+    pub(super) fn start_with(memory_limit: &str, build: BrokerOptions) -> Result<TieredBroker> {
         let store = SlowStore::start()?;
         let credentials = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
         let options = BrokerOptions {
@@ -42,7 +47,7 @@ impl TieredBroker {
             environment: credentials
                 .map(|name| (name.to_owned(), "any".to_owned()))
                 .into(),
-            ..BrokerOptions::default()
+            ..build
         };
         let headwater = Headwater::start_on_any_cpu(with_kafka_listener(options));
         Ok(TieredBroker { headwater, store })
