@@ -86,7 +86,7 @@ impl Pacer {
         let is_delayed =
             window.scheduling_delay_us > SCHEDULING_DELAY_US_MAX || self.are_syncs_slow(window);
         // If background work is absent or at its minimum, slow syncs are due to the live traffic
-        // itself. They then become the new normal.
+        // itself. The baseline then follows them, or they would limit background work forever.
         if (used_rate == 0 || self.bytes_per_second == RATE_MIN)
             && let Some(sync_us) = window.sync_us
         {

@@ -58,7 +58,7 @@ struct Topic {
     usual_age_ms: Option<i64>,
     window: Window,
     bad_windows: u32,
-    /// Stays after its end, so that the next hold can be longer.
+    /// The latest hold, even if it has ended. A hold that follows it soon lasts longer.
     hold: Option<Hold>,
 }
 

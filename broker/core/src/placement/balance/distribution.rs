@@ -54,9 +54,11 @@ struct Host {
 pub(super) struct Gap {
     from: BrokerId,
     to: BrokerId,
-    /// The weight that brings one of the two to the mean or, if the mean is not between them, both to one level.
+    /// The best weight to move. It brings the source or the target to the mean. If both are on the same
+    /// side of the mean, it makes their levels equal.
     ideal: f64,
-    /// The weight that leaves the target below the source's current level by exactly the margin.
+    /// The largest weight to move. More would bring the target within the margin of the source's
+    /// current level, and noise could then reverse the move.
     limit: f64,
     /// The margin, as weight on the source.
     margin: f64,

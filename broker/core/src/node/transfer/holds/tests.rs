@@ -36,9 +36,11 @@ const fn producer(direct: (usize, i64), through_bucket: (usize, i64)) -> Produce
 }
 
 const TUNED: Producer = producer((340, 50), (340, 250));
-/// Five small requests in flight, with timestamps of past events.
+/// Like Java's default producer, it has too little in flight to keep its rate through the bucket. Its
+/// timestamps are a day old, so only its small flushes show that.
 const SMALL_BATCHES: Producer = producer((340, 86_400_000), (80, 86_400_000));
-/// Full objects, but each partition waits for its turn.
+/// Like idempotent librdkafka with many partitions, it keeps its rate through the bucket, but its
+/// records queue in the producer.
 const QUEUEING: Producer = producer((340, 5), (340, 900));
 
 #[derive(Default)]
