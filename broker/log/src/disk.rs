@@ -115,6 +115,14 @@ pub struct FileSystem {
     pub space: DiskSpace,
 }
 
+/// The stages in which a file's unsynced bytes are sent to the device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WriteBack {
+    Start,
+    /// Waits for the writes that have been started.
+    Wait,
+}
+
 /// An open file. Positions are byte offsets from its start.
 #[expect(clippy::len_without_is_empty, reason = "no caller needs `is_empty`")]
 pub trait DiskFile: Send + Sync + 'static {
@@ -140,6 +148,11 @@ pub trait DiskFile: Send + Sync + 'static {
     /// Makes the contents and length durable (`fdatasync`, or `F_FULLFSYNC` on macOS). A failure is
     /// reported to all concurrent callers.
     fn sync(&self) -> io::Result<()>;
+    /// Prepares a `sync`, and makes nothing durable. An error counts as a failed `sync`. Only Linux
+    /// needs more than this default.
+    fn write_back(&self, _stage: WriteBack) -> io::Result<()> {
+        Ok(())
+    }
     /// Sets the length. Added bytes are zero.
     fn truncate(&self, len: u64) -> io::Result<()>;
     fn len(&self) -> io::Result<u64>;

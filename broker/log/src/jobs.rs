@@ -3,6 +3,7 @@
 
 use crate::compact::UnsavedCompaction;
 use crate::config::PartitionKey;
+use crate::disk::WriteBack;
 use crate::files::{self, LOG, START};
 use crate::limits::JOURNAL_RUN_BYTES_MAX;
 use crate::shared::Shared;
@@ -49,11 +50,15 @@ impl SyncJob {
     /// segment. Returns `None` if the job cannot be journaled: it has too many bytes, or covers
     /// more than appends to one segment.
     pub fn journal_bytes(&self) -> Option<u64> {
-        let bytes = self
-            .range
-            .as_ref()
-            .map(|range| range.end_position - range.start_position)?;
-        (bytes <= JOURNAL_RUN_BYTES_MAX).then_some(bytes)
+        self.appended_bytes()
+            .filter(|bytes| *bytes <= JOURNAL_RUN_BYTES_MAX)
+    }
+
+    /// Returns the number of unsynced bytes, or `None` if the job covers more than appends to one
+    /// segment.
+    pub(crate) fn appended_bytes(&self) -> Option<u64> {
+        let range = self.range.as_ref()?;
+        Some(range.end_position - range.start_position)
     }
 
     /// Returns whether the log was truncated after the job was created, which invalidates the job.
@@ -96,9 +101,41 @@ impl SyncJob {
         files::sync_dirs(&*self.disk, &self.dirs)
     }
 
+    /// Like [`SyncJob::run`] for each job, with one commit of the file system's own journal.
+    pub fn run_together(jobs: &[&SyncJob]) -> Result<(), LogError> {
+        let segments = jobs.iter().flat_map(|job| {
+            let files = job.files.iter();
+            files.map(|(base, file)| ((job.key, *base), &**file))
+        });
+        sync_segments(&Vec::from_iter(segments))?;
+        jobs.iter()
+            .try_for_each(|job| files::sync_dirs(&*job.disk, &job.dirs))
+    }
+
     fn io_error(&self, action: &'static str, base: Offset, source: io::Error) -> LogError {
         LogError::io(action, &files::offset_path(self.key, base, LOG))(source)
     }
+}
+
+/// Syncs segments, each given with its partition and base offset.
+///
+/// A segment that has grown needs a commit of the file system's own journal, which costs about 20 KiB
+/// and two writes on ext4. If the bytes of all segments reach the device first, the first sync commits
+/// all their new lengths, and the others find nothing left to commit.
+pub(crate) fn sync_segments(
+    segments: &[((PartitionKey, Offset), &dyn DiskFile)],
+) -> Result<(), LogError> {
+    let for_each = |call: &dyn Fn(&dyn DiskFile) -> io::Result<()>| {
+        segments.iter().try_for_each(|&((key, base), file)| {
+            call(file)
+                .map_err(|source| LogError::io("sync", &files::offset_path(key, base, LOG))(source))
+        })
+    };
+    if segments.len() > 1 {
+        for_each(&|file| file.write_back(WriteBack::Start))?;
+        for_each(&|file| file.write_back(WriteBack::Wait))?;
+    }
+    for_each(&|file| file.sync())
 }
 
 /// Writes the epochs file and syncs it, before the first append of an epoch.

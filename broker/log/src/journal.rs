@@ -14,10 +14,11 @@ mod tests;
 
 use crate::disk::create_dir_all_synced;
 use crate::error::is_full;
-use crate::files::{self, LOG};
-use crate::jobs::SyncJob;
+use crate::jobs::{SyncJob, sync_segments};
 use crate::limits::{
+    JOURNAL_BYPASS_BYTES_PER_SEGMENT, JOURNAL_BYPASS_SEGMENTS_MAX,
     JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT, JOURNAL_FRAME_BYTES_MAX, JOURNAL_ZERO_FILL_BYTES,
+    SEGMENTS_SYNCED_TOGETHER_MAX,
 };
 use crate::planted::{self, Bug};
 use crate::{Disk, DiskFile, LogError, MarkStore, PartitionKey};
@@ -71,6 +72,8 @@ pub struct JournalLimits {
     /// A block is filled with zeros ahead of its frames, in steps of this size. Syncing space that
     /// is only preallocated would be slower, because it also commits the file system's own journal.
     pub zero_fill_bytes: u64,
+    /// See [`Journal::is_bypassed_by`].
+    pub bypass_bytes_per_segment: u64,
 }
 
 impl JournalLimits {
@@ -80,6 +83,7 @@ impl JournalLimits {
         files_max: 64,
         checkpoint_bytes_per_segment: JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT,
         zero_fill_bytes: JOURNAL_ZERO_FILL_BYTES,
+        bypass_bytes_per_segment: JOURNAL_BYPASS_BYTES_PER_SEGMENT,
     };
 }
 
@@ -157,6 +161,20 @@ impl Journal {
     /// Returns whether [`Journal::open`] would report lost frames. Read-only.
     pub fn has_lost_frames(disk: &dyn Disk) -> Result<bool, LogError> {
         replay::has_lost_frames(disk, Path::new(JOURNAL_DIR))
+    }
+
+    /// Whether a round is cheaper with [`SyncJob::run_together`], which writes its bytes only once.
+    ///
+    /// That costs a fixed amount for each segment, and about as much again for the file system's
+    /// commit. So the round needs `bypass_bytes_per_segment` for each of those. Rounds grow when the disk
+    /// falls behind, which is when the second write hurts.
+    pub fn is_bypassed_by(&self, jobs: &[SyncJob]) -> bool {
+        let bytes: Option<u64> = jobs.iter().map(SyncJob::appended_bytes).sum();
+        let bytes_min = self
+            .limits
+            .bypass_bytes_per_segment
+            .saturating_mul(jobs.len() as u64 + 1);
+        jobs.len() <= JOURNAL_BYPASS_SEGMENTS_MAX && bytes.is_some_and(|bytes| bytes > bytes_min)
     }
 
     /// Makes the jobs' data durable through the journal. Blocking. Returns `false` if not
@@ -563,8 +581,8 @@ impl Drop for Checkpoint {
 fn sync_files<'a>(
     files: impl IntoIterator<Item = (&'a (PartitionKey, Offset), &'a Arc<dyn DiskFile>)>,
 ) -> Result<(), LogError> {
-    files.into_iter().try_for_each(|(&(key, base), file)| {
-        file.sync()
-            .map_err(|source| LogError::io("sync", &files::offset_path(key, base, LOG))(source))
-    })
+    let segments = Vec::from_iter(files.into_iter().map(|(segment, file)| (*segment, &**file)));
+    segments
+        .chunks(SEGMENTS_SYNCED_TOGETHER_MAX)
+        .try_for_each(sync_segments)
 }

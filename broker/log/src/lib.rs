@@ -65,7 +65,7 @@ pub use append_times::AppendedBatch;
 pub use checksum::{crc32c, crc32c_append};
 pub use config::{LogConfig, Now, PartitionKey};
 pub use disk::{BudgetedDisk, DescriptorShortage, SyncFailureCallback};
-pub use disk::{Disk, DiskFile, DiskSpace, FileSystem, OsDisk};
+pub use disk::{Disk, DiskFile, DiskSpace, FileSystem, OsDisk, WriteBack};
 pub use disk::{sim, suite};
 pub use env::LogEnv;
 pub use epochs::Epochs;

@@ -81,6 +81,22 @@ pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 /// In measurements, a value four times as large nearly doubled the p99 latency of appends.
 pub(crate) const JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT: u64 = 64 * 1024;
 
+/// A round bypasses the journal if it has this many bytes per segment. A lower value saves more bytes,
+/// but costs throughput on a disk that keeps up. Only Linux can sync several segments together.
+pub(crate) const JOURNAL_BYPASS_BYTES_PER_SEGMENT: u64 = if cfg!(target_os = "linux") {
+    44 * 1024
+} else {
+    u64::MAX
+};
+
+/// A round with more segments keeps the journal, because each segment's sync flushes the disk's cache,
+/// and producers wait for all those flushes.
+pub(crate) const JOURNAL_BYPASS_SEGMENTS_MAX: usize = 8;
+
+/// A checkpoint writes this many segments at once. That is usually 1 MiB, which delays the journal's
+/// syncs by 8 ms on a disk with 125 MiB/s.
+pub(crate) const SEGMENTS_SYNCED_TOGETHER_MAX: usize = 16;
+
 /// The step in which the journal is filled with zeros. One step takes 2 ms on a disk with 125
 /// MiB/s.
 pub(crate) const JOURNAL_ZERO_FILL_BYTES: u64 = 256 * 1024;

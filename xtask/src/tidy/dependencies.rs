@@ -125,10 +125,11 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-log",
         internal: &["headwater-record"],
-        // rustix: system calls that the standard library lacks, used only by the disk module.
+        // libc, rustix: system calls that the standard library lacks, used only by the disk module.
         external: Only(&[
             "bytes",
             "crc-fast",
+            "libc",
             "rustix",
             "siphasher",
             "thiserror",

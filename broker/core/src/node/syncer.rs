@@ -5,7 +5,8 @@
 //! next round, or on their own if none follows.
 //!
 //! Small appends are written to the journal and synced there with a single call. Their segments and
-//! sync marks are synced later by a checkpoint.
+//! sync marks are synced later by a checkpoint. A round with much data for few partitions bypasses the
+//! journal.
 //!
 //! A full disk is not a failure: the affected writes are retried.
 
@@ -121,8 +122,13 @@ impl<E: Executor> Syncer<E> {
         Ok(jobs.split_off(done))
     }
 
-    /// Syncs every job: small ones in the journal, the others in their segment files.
+    /// Syncs every job. A round with a few busy partitions goes to their segments. In any other, the
+    /// small jobs go to the journal, and the rest to their segments.
     fn sync_all(&mut self, jobs: &[SyncJob]) -> Result<(), LogError> {
+        if self.storage.env().journal.is_bypassed_by(jobs) {
+            self.marks_need_sync = true;
+            return self.with_marks(|| SyncJob::run_together(&Vec::from_iter(jobs)));
+        }
         let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
             jobs.iter().partition(|job| job.journal_bytes().is_some());
         let marks_are_due = std::mem::take(&mut self.marks_need_sync);
@@ -141,14 +147,18 @@ impl<E: Executor> Syncer<E> {
         }
     }
 
-    /// Syncs the jobs' segments and the previous round's marks.
+    /// Syncs the jobs' segments in parallel, and the previous round's marks.
     fn sync_files(&self, jobs: &[&SyncJob]) -> Result<(), LogError> {
         let per_thread = jobs.len().div_ceil(SYNC_THREADS_PER_ROUND_MAX).max(1);
+        self.with_marks(|| Self::run_jobs(jobs, per_thread))
+    }
+
+    /// Runs `segments`, and syncs the previous round's marks meanwhile.
+    fn with_marks(&self, segments: impl FnOnce() -> Result<(), LogError>) -> Result<(), LogError> {
         let marks = &self.storage.env().marks;
         if !marks.is_dirty(self.shard) {
-            return Self::run_jobs(jobs, per_thread);
+            return segments();
         }
-        let segments = || Self::run_jobs(jobs, per_thread);
         let (segments, marks) = E::join(segments, || marks.sync(self.shard));
         segments.and(marks)
     }

@@ -11,9 +11,11 @@ mod linux;
 mod mounts;
 mod space;
 mod syscalls;
+#[cfg(target_os = "linux")]
+mod write_back;
 
 use super::release::Unlinked;
-use super::{Disk, DiskFile, DiskSpace, FileSystem, check_path};
+use super::{Disk, DiskFile, DiskSpace, FileSystem, WriteBack, check_path};
 use crate::layout::PathKind;
 use bytes::Bytes;
 use rustix::buffer::spare_capacity;
@@ -222,6 +224,21 @@ struct OsFile {
     sync_has_failed: Mutex<bool>,
 }
 
+impl OsFile {
+    /// Runs a call through which the kernel may report a failed write-back.
+    fn run_sync_call(&self, call: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+        let failed = self.sync_has_failed.lock();
+        let mut failed = failed.unwrap_or_else(PoisonError::into_inner);
+        if *failed {
+            return Err(io::Error::other("an earlier sync of this file failed"));
+        }
+        // Never retry, not even on EINTR: after a failure the pages may be marked clean.
+        let result = call(&self.file);
+        *failed = result.is_err();
+        result
+    }
+}
+
 impl DiskFile for OsFile {
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let mut done = 0;
@@ -279,15 +296,11 @@ impl DiskFile for OsFile {
     }
 
     fn sync(&self) -> io::Result<()> {
-        let failed = self.sync_has_failed.lock();
-        let mut failed = failed.unwrap_or_else(PoisonError::into_inner);
-        if *failed {
-            return Err(io::Error::other("an earlier sync of this file failed"));
-        }
-        // Never retry, not even on EINTR: after a failure the pages may be marked clean.
-        let synced = SYSCALLS.sync_data(&self.file);
-        *failed = synced.is_err();
-        synced
+        self.run_sync_call(|file| SYSCALLS.sync_data(file))
+    }
+
+    fn write_back(&self, stage: WriteBack) -> io::Result<()> {
+        self.run_sync_call(|file| SYSCALLS.write_back(file, stage))
     }
 
     fn truncate(&self, len: u64) -> io::Result<()> {

@@ -1,7 +1,7 @@
 //! Conformance suite for [`Disk`], run against every implementation.
 #![expect(clippy::indexing_slicing, reason = "a contract violation should panic")]
 
-use super::{Disk, DiskFile};
+use super::{Disk, DiskFile, WriteBack};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// Checks one implementation and panics at the first contract violation. `make` returns a fresh,
 /// empty data directory.
 pub fn run<D: Disk>(make: impl Fn() -> D) {
-    let checks: [fn(&dyn Disk); 18] = [
+    let checks: [fn(&dyn Disk); 19] = [
         an_absent_file_is_not_found,
         all_slices_are_written_consecutively,
         a_read_is_short_only_at_the_end,
@@ -28,6 +28,7 @@ pub fn run<D: Disk>(make: impl Fn() -> D) {
         directories_and_files_are_not_mistaken_for_each_other,
         a_path_never_leaves_the_data_directory,
         the_device_holds_synced_data,
+        a_write_back_keeps_the_contents,
     ];
     for check in checks {
         check(&make());
@@ -406,4 +407,14 @@ fn the_device_holds_synced_data(disk: &dyn Disk) {
     assert_eq!(file.read_at_uncached(&mut buf, 0).expect("a read"), 9_100);
     assert_eq!(buf[..100], [0; 100]);
     assert_eq!(buf[100..], [3; 9_000]);
+}
+
+fn a_write_back_keeps_the_contents(disk: &dyn Disk) {
+    let file = create(disk, "f");
+    file.write_at(&[b"head"], 0).expect("a write");
+    file.write_back(WriteBack::Start).expect("a start");
+    file.write_at(&[b"water"], 4).expect("a write");
+    file.write_back(WriteBack::Wait).expect("a wait");
+    file.sync().expect("a sync");
+    assert_eq!(read(&*file), b"headwater");
 }

@@ -27,6 +27,7 @@ pub(crate) const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     files_max: 16,
     checkpoint_bytes_per_segment: 512,
     zero_fill_bytes: 1024,
+    bypass_bytes_per_segment: 256,
 };
 
 /// Whether to test every case instead of a sample. Meant for the release build.

@@ -38,6 +38,10 @@ struct History {
     next_value: u64,
     journaled_count: usize,
     checkpoint_count: usize,
+    /// Whether a round with enough data bypasses the journal.
+    may_bypass: bool,
+    /// For each round, whether it did.
+    bypasses: Vec<bool>,
 }
 
 impl History {
@@ -56,6 +60,8 @@ impl History {
             next_value: 0,
             journaled_count: 0,
             checkpoint_count: 0,
+            may_bypass: false,
+            bypasses: Vec::new(),
         };
         for index in 0..PARTITIONS {
             let (mut log, _) =
@@ -87,14 +93,13 @@ impl History {
     /// Syncs all unsynced appends, as the broker's syncer does.
     fn sync_round(&mut self) {
         let jobs: Vec<SyncJob> = self.logs.iter_mut().filter_map(Log::sync_job).collect();
-        let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
-            jobs.iter().partition(|job| job.journal_bytes().is_some());
-        large.iter().for_each(|job| job.run().unwrap());
         let env = self.fixture.env.clone();
-        if env.journal.write(0, &small).unwrap() {
-            self.journaled_count += small.len();
+        let is_bypassed = self.may_bypass && env.journal.is_bypassed_by(&jobs);
+        self.bypasses.push(is_bypassed);
+        if is_bypassed {
+            SyncJob::run_together(&Vec::from_iter(&jobs)).unwrap();
         } else {
-            small.iter().for_each(|job| job.run().unwrap());
+            self.sync_small_jobs_in_journal(&jobs);
         }
         self.collect_crash_points();
         for job in &jobs {
@@ -105,6 +110,17 @@ impl History {
         }
         self.collect_crash_points();
         self.checkpoint(false);
+    }
+
+    fn sync_small_jobs_in_journal(&mut self, jobs: &[SyncJob]) {
+        let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
+            jobs.iter().partition(|job| job.journal_bytes().is_some());
+        large.iter().for_each(|job| job.run().unwrap());
+        if self.fixture.env.journal.write(0, &small).unwrap() {
+            self.journaled_count += small.len();
+        } else {
+            small.iter().for_each(|job| job.run().unwrap());
+        }
     }
 
     /// Runs `count` rounds, each after appending one batch to every partition.
@@ -251,6 +267,58 @@ fn no_crash_loses_confirmed_records_or_revives_truncated_ones() {
         "{} checkpoints",
         history.checkpoint_count
     );
+    recover_at_crash_points(&history);
+}
+
+#[test]
+fn no_crash_loses_records_while_rounds_alternate_between_journal_and_segments() {
+    let mut history = History::new();
+    history.may_bypass = true;
+    for round in 0..24 {
+        let batches = if round % 4 >= 2 { 4 } else { 1 };
+        (0..PARTITIONS).for_each(|index| history.append(index, batches));
+        history.sync_round();
+        // Cut into records that the journal still holds, and into ones that it never held.
+        if round == 6 || round == 12 {
+            let end = history.expected.values[2].len() - 15;
+            history.truncate(2, end);
+        }
+    }
+    history.stop();
+    for change in [[false, true], [true, false], [true, true]] {
+        let count = history.bypasses.windows(2).filter(|it| *it == change);
+        assert!(count.count() >= 2, "{change:?} in {:?}", history.bypasses);
+    }
+    recover_at_crash_points(&history);
+}
+
+#[test]
+fn only_a_round_with_much_data_for_few_segments_bypasses_the_journal() {
+    let is_bypassed = |partitions: usize, records: u64| {
+        let fixture = Fixture::new();
+        let config = LogConfig {
+            segment_bytes: 1 << 20,
+            ..config()
+        };
+        let job = |index| {
+            let opened = Log::open(&fixture.env, key(index), config.clone(), NOW, false);
+            let (mut log, _) = opened.unwrap();
+            fixture.start_epoch(&mut log, 5);
+            fixture.append(&mut log, &batch_of_values(&[0]));
+            fixture.sync(&mut log);
+            fixture.append(&mut log, &batch_of_values(&Vec::from_iter(0..records)));
+            log.sync_job().unwrap()
+        };
+        let jobs = Vec::from_iter((0..partitions).map(job));
+        fixture.env.journal.is_bypassed_by(&jobs)
+    };
+    assert!(is_bypassed(1, 100));
+    assert!(is_bypassed(8, 100));
+    assert!(!is_bypassed(9, 100), "too many segments");
+    assert!(!is_bypassed(8, 1), "too little data");
+}
+
+fn recover_at_crash_points(history: &History) {
     let step = if is_exhaustive() { 1 } else { 7 };
     let mut replayed = 0;
     for (at, (disk, state)) in history.crash_points.iter().enumerate().step_by(step) {

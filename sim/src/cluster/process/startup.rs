@@ -37,6 +37,7 @@ const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     files_max: 16,
     checkpoint_bytes_per_segment: 8 << 10,
     zero_fill_bytes: 4 << 10,
+    bypass_bytes_per_segment: 256,
 };
 
 /// The state of a process until its logs are open.

@@ -3,7 +3,7 @@
 use super::file::Descriptor;
 use super::pool::Pool;
 use super::table::Entry;
-use crate::DiskFile;
+use crate::{DiskFile, WriteBack};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -85,6 +85,12 @@ impl DiskFile for Handle {
             file.sync(&descriptor)?;
         }
         file.check_no_sync_failed()
+    }
+
+    fn write_back(&self, stage: WriteBack) -> io::Result<()> {
+        // A file is synced before it is closed, so a closed one has nothing to write.
+        let descriptor = self.entry.file.descriptor();
+        descriptor.map_or(Ok(()), |it| it.write_back(stage))
     }
 
     fn truncate(&self, len: u64) -> io::Result<()> {

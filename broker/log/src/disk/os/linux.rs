@@ -1,6 +1,7 @@
 //! Linux's calls for the page cache and for preallocation.
 
 use super::syscalls::Syscalls;
+use crate::disk::WriteBack;
 use bytes::Bytes;
 use rustix::fs::{Advice, FallocateFlags, Mode, OFlags};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
@@ -17,6 +18,10 @@ pub(super) struct Linux;
 impl Syscalls for Linux {
     fn sync_data(&self, file: &File) -> io::Result<()> {
         Ok(rustix::fs::fdatasync(file)?)
+    }
+
+    fn write_back(&self, file: &File, stage: WriteBack) -> io::Result<()> {
+        super::write_back::write_back(file, stage)
     }
 
     fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Option<Bytes>> {

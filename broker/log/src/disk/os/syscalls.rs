@@ -1,5 +1,6 @@
 //! The file system calls that differ between platforms.
 
+use crate::disk::WriteBack;
 use bytes::Bytes;
 use std::fs::File;
 use std::io;
@@ -20,6 +21,8 @@ pub(super) static SYSCALLS: LazyLock<&dyn Syscalls> = LazyLock::new(|| {
 pub(super) trait Syscalls: Sync {
     /// Makes the contents and length durable. Never retries.
     fn sync_data(&self, file: &File) -> io::Result<()>;
+    /// Sends dirty pages to the device, if that is supported. Never retries.
+    fn write_back(&self, file: &File, stage: WriteBack) -> io::Result<()>;
     /// Reads directly from the device, bypassing the page cache. Returns `None` if that is not
     /// supported.
     fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Option<Bytes>>;
@@ -48,6 +51,10 @@ struct Portable;
 impl Syscalls for Portable {
     fn sync_data(&self, file: &File) -> io::Result<()> {
         sync_all(file)
+    }
+
+    fn write_back(&self, _: &File, _: WriteBack) -> io::Result<()> {
+        Ok(())
     }
 
     fn read_direct(&self, _: &Path, _: usize, _: u64) -> io::Result<Option<Bytes>> {
