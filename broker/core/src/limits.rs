@@ -244,7 +244,7 @@ pub const QUORUM_ELECTION_TIMEOUT_MS_MAX: u64 = 2_000;
 /// can reach the new leader before they are fenced.
 pub const QUORUM_SESSION_MS: u64 = 3_000;
 /// A silent broker whose address has refused connections for this long is presumed to have stopped.
-/// That takes three attempts, which end more than a heartbeat after the connection has closed.
+/// That takes four attempts, which end more than a heartbeat after the connection has closed.
 pub const QUORUM_REFUSED_MS: u64 = 150;
 /// Refused connections that are further apart are unrelated: the broker may have listened in between.
 pub const QUORUM_REFUSED_GAP_MS_MAX: u64 = 500;

@@ -668,8 +668,9 @@ pub const PEER_IDENTIFY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Minimum time between repetitions of a log line in a retry loop.
 pub const REPEATED_LOG_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Backoff before reconnecting to an unreachable broker.
-pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
+/// Backoff before reconnecting to an unreachable broker. A failover starts only at a refused attempt,
+/// usually the fourth. It should end before a default Java producer retries, after about 320 ms.
+pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(60);
 
 /// A broker replaces its stream of quorum messages after this time. That deposes a quorum leader
 /// that accepts no new streams, for example behind a draining proxy: it stops receiving its
@@ -678,7 +679,7 @@ pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 pub const QUORUM_STREAM_LIFETIME: Duration = Duration::from_secs(5);
 
 /// Attempts to reconnect to a broker without a message for it. They last an election timeout.
-pub const QUORUM_IDLE_RECONNECTS_MAX: u32 = 10;
+pub const QUORUM_IDLE_RECONNECTS_MAX: u32 = 17;
 
 /// Maximum number of quorum messages queued for one broker. Further ones are dropped; Raft resends
 /// them.
