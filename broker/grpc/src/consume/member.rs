@@ -126,6 +126,7 @@ impl Member {
         self.apply_assignment(initial.assignment, &initial.positions)
             .await?;
         loop {
+            self.session.set_polling(self.has_remote_coordinator());
             let request = tokio::select! {
                 request = requests.message() => request,
                 () = self.assignment_watch.changed() => {

@@ -21,6 +21,8 @@ pub(super) struct Session {
     /// The last time at which this broker sent a heartbeat to the coordinator, or found that none
     /// was needed.
     checked_at: Instant,
+    /// Whether another broker coordinates the group, so that only a heartbeat finds a new assignment.
+    is_polling: bool,
 }
 
 #[derive(PartialEq, Eq, Debug)]
@@ -37,7 +39,12 @@ impl Session {
             timeout: Duration::from_millis(timeout_ms.into()),
             received_at: now,
             checked_at: now,
+            is_polling: true,
         }
+    }
+
+    pub(super) fn set_polling(&mut self, is_polling: bool) {
+        self.is_polling = is_polling;
     }
 
     pub(super) fn on_message(&mut self, now: Instant) {
@@ -51,7 +58,14 @@ impl Session {
     /// Returns the time at which [`Session::check`] is due.
     pub(super) fn deadline(&self) -> Instant {
         let interval = ASSIGNMENT_POLL_INTERVAL.min(self.timeout / HEARTBEATS_PER_SESSION);
-        (self.checked_at + interval).min(self.received_at + self.timeout)
+        let mut check_at = self.checked_at + interval;
+        if !self.is_polling && self.received_at <= self.checked_at {
+            // The coordinator has seen the client's last message, so only the expiry needs a check.
+            // The checks resume early enough to notice a stall of this broker before it.
+            let quiet_time = self.timeout.saturating_sub(2 * STALL_THRESHOLD);
+            check_at = check_at.max(self.received_at + quiet_time);
+        }
+        check_at.min(self.received_at + self.timeout)
     }
 
     pub(super) fn check(&mut self, now: Instant) -> SessionState {
@@ -85,5 +99,25 @@ mod tests {
 
         let mut stalled = Session::new(3_000, start);
         assert_eq!(stalled.check(at(60)), Active);
+    }
+
+    #[test]
+    fn a_member_of_a_local_coordinator_is_checked_only_near_its_expiry() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let mut session = Session::new(10_000, start);
+        assert_eq!(session.deadline(), at(1));
+        session.set_polling(false);
+        assert_eq!(session.deadline(), at(8));
+
+        session.on_message(at(1));
+        assert_eq!(
+            session.deadline(),
+            at(1),
+            "the coordinator must learn of it"
+        );
+        session.on_heartbeat(at(1));
+        assert_eq!(session.deadline(), at(9));
+        assert_eq!(session.check(at(11)), SessionState::Active, "a stall");
     }
 }
