@@ -16,6 +16,8 @@ const TASK_RATE_MIN: u64 = 4 * MIB;
 /// Nor is it slowed below this multiple of the broker's append rate. A reader that lags therefore
 /// gains on its log, and uploads keep up with the producers.
 const TASK_RATE_TO_APPEND_RATE: u64 = 2;
+/// The append rate is averaged over about this long, because a window between two bursts has no appends.
+const APPEND_RATE_PERIOD_US: u64 = 10_000_000;
 /// A timer that fires this late shows that tasks queue for the processor. On an idle machine it is
 /// up to 1 ms late.
 const SCHEDULING_DELAY_US_MAX: u64 = 2_500;
@@ -48,7 +50,9 @@ pub struct Pacer {
     paid_at_us: u64,
     /// The background bytes of the current window.
     charged_bytes: u64,
+    /// The append rate of the last window.
     appended_bytes_per_second: u64,
+    mean_appended_bytes_per_second: u64,
     /// The usual duration of a sync round, without background work or with its minimum.
     baseline_sync_us: Option<u64>,
 }
@@ -60,6 +64,7 @@ impl Default for Pacer {
             paid_at_us: 0,
             charged_bytes: 0,
             appended_bytes_per_second: 0,
+            mean_appended_bytes_per_second: 0,
             baseline_sync_us: None,
         }
     }
@@ -72,8 +77,10 @@ impl Pacer {
         let from_us = self.paid_at_us.max(now_us.saturating_sub(CREDIT_US_MAX));
         let paid_at_us = from_us + duration_us(bytes, self.bytes_per_second);
         self.paid_at_us = paid_at_us.min(now_us + DEBT_US_MAX);
-        let task_rate =
-            TASK_RATE_MIN.max(TASK_RATE_TO_APPEND_RATE * self.appended_bytes_per_second);
+        let append_rate = self
+            .appended_bytes_per_second
+            .max(self.mean_appended_bytes_per_second);
+        let task_rate = TASK_RATE_MIN.max(TASK_RATE_TO_APPEND_RATE * append_rate);
         let wait_us = paid_at_us.saturating_sub(now_us);
         wait_us.min(duration_us(bytes, task_rate))
     }
@@ -82,7 +89,7 @@ impl Pacer {
     pub fn observe(&mut self, window: Window) -> bool {
         let per_second = |bytes: u64| bytes.saturating_mul(1_000_000) / window.duration_us.max(1);
         let used_rate = per_second(std::mem::take(&mut self.charged_bytes));
-        self.appended_bytes_per_second = per_second(window.appended_bytes);
+        self.observe_appends(per_second(window.appended_bytes), window.duration_us);
         let is_delayed =
             window.scheduling_delay_us > SCHEDULING_DELAY_US_MAX || self.are_syncs_slow(window);
         // If background work is absent or at its minimum, slow syncs are due to the live traffic
@@ -103,6 +110,14 @@ impl Pacer {
             self.bytes_per_second += self.bytes_per_second / 10;
         }
         true
+    }
+
+    fn observe_appends(&mut self, bytes_per_second: u64, duration_us: u64) {
+        self.appended_bytes_per_second = bytes_per_second;
+        let new_us = duration_us.min(APPEND_RATE_PERIOD_US);
+        let old_us = APPEND_RATE_PERIOD_US - new_us;
+        let sum = self.mean_appended_bytes_per_second * old_us + bytes_per_second * new_us;
+        self.mean_appended_bytes_per_second = sum / APPEND_RATE_PERIOD_US;
     }
 
     fn are_syncs_slow(&self, window: Window) -> bool {

@@ -1,3 +1,5 @@
+use std::cell::Cell;
+
 use super::*;
 
 const WINDOW_US: u64 = 100_000;
@@ -99,4 +101,18 @@ fn each_reader_is_faster_than_the_producers() {
         rates.iter().all(|rate| (80..=100).contains(rate)),
         "{rates:?}"
     );
+}
+
+#[test]
+fn each_reader_is_faster_than_producers_that_write_in_bursts() {
+    let mut readers = Readers::new(8);
+    let count = Cell::new(0);
+    // They write 10 MiB once in each second.
+    let bursts = |_| Window {
+        appended_bytes: u64::from(count.replace(count.get() + 1) % 10 == 0) * 10 * MIB,
+        ..with_delay(true)
+    };
+    readers.run(bursts);
+    let rates = readers.run(bursts);
+    assert!(rates.iter().all(|rate| *rate >= 15), "{rates:?}");
 }

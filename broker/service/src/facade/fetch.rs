@@ -6,6 +6,7 @@ mod dense;
 mod hot;
 mod memory;
 mod multi_leader;
+mod nearest;
 mod progress;
 mod tier;
 
@@ -336,7 +337,9 @@ impl Broker {
                     self.metrics
                         .observe_fetch(sent.records, sent.batches, sent.bytes);
                     if is_replay {
-                        self.priority.pace(traffic.bytes).await;
+                        // A reader's minimum rate must hold for its progress in the log. Decoding can
+                        // omit most of the bytes that were read.
+                        self.priority.pace(sent.bytes).await;
                     } else if traffic.bytes > 0 {
                         self.priority.note_live_traffic();
                     }
