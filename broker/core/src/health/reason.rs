@@ -205,7 +205,7 @@ findings! {
         "check the store's latency, and the tier, credentials and memory of each broker; the leader retries automatically";
     BucketReplicationUnsuitable "BUCKET_REPLICATION_UNSUITABLE" Warning,
         "A topic with `replication_transport: bucket` replicates directly, because its producers have too little in flight for the bucket's latency. They get the direct path's latency, but no traffic is saved.",
-        "in Java, set batch.size=262144 and linger.ms=50. With idempotent librdkafka, write to at most five partitions per broker from each producer, or set enable.idempotence=false and accept duplicates. The leader tries the bucket again within 16 minutes";
+        "in Java, set batch.size=262144 and linger.ms=50. With idempotent librdkafka, write to at most five partitions per broker from each producer, or set enable.idempotence=false and accept duplicates. The leader tries the bucket again within 16 minutes; to try sooner, switch the topic to direct until this finding ends, and back";
     TierBacklog "TIER_BACKLOG" Warning,
         "Uploads are slower than the producers, or a sealed segment has waited 15 minutes for upload.",
         "check the store and its network; if they are healthy, raise the memory limit or tier.upload_concurrency";

@@ -12,9 +12,10 @@ use std::collections::BTreeMap;
 
 use headwater_log::Now;
 
-use super::policy::{PackerConfig, RateMeter};
+use super::policy::{PackerConfig, RateMeter, uses_bucket};
 use crate::ids::TopicId;
 use crate::limits::TRANSFER_RATE_WINDOW_MS;
+use crate::metadata::Image;
 
 /// Records that are this much older than usual have waited in their producer for more than the
 /// commit of the previous request.
@@ -26,6 +27,9 @@ const SEND_AGE_MS_MAX: i64 = 5_000;
 const SMALL_FLUSHES_MIN: usize = 3;
 /// One bad window may be a stall of the store, a disk or the producer.
 const BAD_WINDOWS_MIN: u32 = 2;
+/// A limited producer speeds up within this time after the start of a hold, which includes the end of
+/// its last commit through the bucket.
+const SPEED_UP_MS: u64 = 600;
 /// The time after which the rate meters show only the traffic since the start of a hold.
 const CONFIRM_MS: u64 = 3 * TRANSFER_RATE_WINDOW_MS;
 /// A hold that follows another one lasts this many times as long, up to the square of this factor.
@@ -68,6 +72,8 @@ struct Window {
     flushes: usize,
     small_flushes: usize,
     bytes: usize,
+    /// The bytes of all responses to followers.
+    sent_bytes: usize,
     total_age_ms: i64,
 }
 
@@ -75,6 +81,8 @@ struct Window {
 struct Hold {
     started_ms: u64,
     duration_ms: u64,
+    /// The bytes that must still be sent within [`SPEED_UP_MS`].
+    missing_bytes: usize,
     /// Whether the direct traffic has shown that the topic could save anything.
     is_confirmed: bool,
 }
@@ -101,8 +109,12 @@ impl Holds {
         let has_waited = self.packs(id, config, now.monotonic_ms);
         let topic = self.topics.entry(id).or_default();
         topic.rate.add(bytes, now.monotonic_ms);
+        if let Some(hold) = &mut topic.hold {
+            hold.missing_bytes = hold.missing_bytes.saturating_sub(bytes);
+        }
         // A limited producer's rate may fall so far that no further flush would end the window.
         if topic.window.flushes > 0 {
+            topic.window.sent_bytes += bytes;
             topic.end_window_if_due(config, now.monotonic_ms);
         }
         if let Some(timestamp_ms) = timestamp_ms.filter(|_| !has_waited) {
@@ -129,19 +141,19 @@ impl Holds {
         window.total_age_ms += age_ms;
     }
 
-    /// Returns the topics whose producers prevent a saving now.
+    /// Returns the topics with a confirmed hold.
     pub(super) fn held_topics(&mut self, config: &PackerConfig, now_ms: u64) -> Vec<TopicId> {
         let mut ids = Vec::from_iter(self.topics.keys().copied());
         ids.retain(|id| {
-            self.is_held(*id, config, now_ms)
-                && self.hold(*id).is_some_and(|it| it.is_confirmed)
-                && self.could_save(*id, config, now_ms)
+            self.is_held(*id, config, now_ms) && self.hold(*id).is_some_and(|it| it.is_confirmed)
         });
         ids
     }
 
-    pub(super) fn retain(&mut self, exists: impl Fn(TopicId) -> bool) {
-        self.topics.retain(|id, _| exists(*id));
+    /// Forgets the topics that no longer use the bucket, and thus ends their holds.
+    pub(super) fn forget_other_topics(&mut self, image: &Image) {
+        self.topics
+            .retain(|id, _| image.topic_by_id(*id).is_some_and(uses_bucket));
     }
 
     fn hold(&self, id: TopicId) -> Option<Hold> {
@@ -149,7 +161,7 @@ impl Holds {
     }
 
     /// Flushes also get small when the traffic falls by itself. So a hold is dropped unless the
-    /// traffic returns on the direct path.
+    /// traffic returns at once on the direct path, and lasts. A later return is just the next burst.
     fn is_held(&mut self, id: TopicId, config: &PackerConfig, now_ms: u64) -> bool {
         let Some(hold) = self
             .hold(id)
@@ -157,10 +169,12 @@ impl Holds {
         else {
             return false;
         };
-        if hold.is_confirmed || now_ms < hold.started_ms + CONFIRM_MS {
+        let has_sped_up = hold.missing_bytes == 0;
+        let decision_ms = if has_sped_up { CONFIRM_MS } else { SPEED_UP_MS };
+        if hold.is_confirmed || now_ms < hold.started_ms + decision_ms {
             return true;
         }
-        let is_confirmed = self.could_save(id, config, now_ms);
+        let is_confirmed = has_sped_up && self.could_save(id, config, now_ms);
         let topic = self.topics.entry(id).or_default();
         topic.hold = is_confirmed.then_some(Hold {
             is_confirmed,
@@ -172,16 +186,9 @@ impl Holds {
     /// Whether a topic on hold has traffic, and the leader's traffic would pay for objects if no
     /// topic were on hold.
     fn could_save(&mut self, id: TopicId, config: &PackerConfig, now_ms: u64) -> bool {
-        let mut own_bytes = 0;
-        let mut total_bytes = 0;
-        for (other, topic) in &mut self.topics {
-            let bytes = topic.rate.bytes_per_flush(now_ms);
-            total_bytes += bytes;
-            if *other == id {
-                own_bytes = bytes;
-            }
-        }
-        own_bytes > 0 && config.pays(total_bytes)
+        let bytes = |topic: &mut Topic| topic.rate.bytes_per_flush(now_ms);
+        self.topics.get_mut(&id).map_or(0, bytes) > 0
+            && config.pays(self.topics.values_mut().map(bytes).sum())
     }
 }
 
@@ -195,18 +202,22 @@ impl Topic {
         self.window.started_ms = now_ms;
         let is_recent = elapsed_ms < 2 * TRANSFER_RATE_WINDOW_MS;
         let usual_age_ms = self.usual_age_ms.unwrap_or_default();
-        let is_bad = ended.has_small_flushes() || ended.shows_queue(usual_age_ms, config);
+        let has_queue = ended.shows_queue(usual_age_ms, config);
+        let is_bad = has_queue || ended.has_small_flushes();
         self.bad_windows = if is_recent && is_bad {
             self.bad_windows + 1
         } else {
             0
         };
         if self.bad_windows >= BAD_WINDOWS_MIN {
-            self.start_hold(config, now_ms);
+            // A queue proves the limit. Small flushes prove it only if the producer now sends more
+            // within `SPEED_UP_MS` than it did in the whole window.
+            let missing_bytes = if has_queue { 0 } else { ended.sent_bytes };
+            self.start_hold(missing_bytes, config, now_ms);
         }
     }
 
-    fn start_hold(&mut self, config: &PackerConfig, now_ms: u64) {
+    fn start_hold(&mut self, missing_bytes: usize, config: &PackerConfig, now_ms: u64) {
         let follows = |last: &Hold| now_ms < last.started_ms + 2 * last.duration_ms;
         let longer_ms = self
             .hold
@@ -217,6 +228,7 @@ impl Topic {
         self.hold = Some(Hold {
             started_ms: now_ms,
             duration_ms: longer_ms.unwrap_or(config.hold_ms_min).min(duration_ms_max),
+            missing_bytes,
             is_confirmed: false,
         });
     }

@@ -85,7 +85,7 @@ impl Packer {
     ) -> Option<Flush> {
         let now_ms = now.monotonic_ms;
         let state = &mut *lock(&self.state);
-        state.holds.retain(|id| image.topic_by_id(id).is_some());
+        state.holds.forget_other_topics(image);
         state.version += 1;
         let objects = state.index.objects.iter();
         let overdue = objects.filter(|(_, it)| !it.is_uploaded && it.is_overdue(now_ms));
@@ -142,8 +142,11 @@ impl Packer {
 
     /// Returns the topics that replicate directly, because the bucket's latency has limited their
     /// producers.
-    pub fn held_topics(&self, now_ms: u64) -> Vec<TopicId> {
-        lock(&self.state).holds.held_topics(&self.config, now_ms)
+    pub fn held_topics(&self, image: &Image, now_ms: u64) -> Vec<TopicId> {
+        let holds = &mut lock(&self.state).holds;
+        // No tick does this while all topics are on hold.
+        holds.forget_other_topics(image);
+        holds.held_topics(&self.config, now_ms)
     }
 
     /// Returns the number of backoffs that have started since the last call.

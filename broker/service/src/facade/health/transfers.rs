@@ -20,7 +20,9 @@ impl Broker {
             return Vec::new();
         };
         let image = self.image();
-        let held = transfers.packer.held_topics(self.now().monotonic_ms);
+        let held = transfers
+            .packer
+            .held_topics(&image, self.now().monotonic_ms);
         let topics = held.into_iter().filter_map(|id| image.topic_by_id(id));
         let finding = |topic: &Topic| {
             let message = format!(

@@ -165,6 +165,27 @@ fn traffic_that_falls_by_itself_is_not_reported_and_saves_again_when_it_returns(
 }
 
 #[test]
+fn bursts_with_a_trickle_between_them_keep_the_bucket() {
+    for trickle_seconds in [4, 5] {
+        let mut leader = Leader::default();
+        leader.run(5, &[TUNED]);
+        for _ in 0..10 {
+            leader.run(trickle_seconds, &[producer((20, 50), (20, 100))]);
+            assert!(leader.run(4, &[TUNED])[0] >= 2_000);
+            assert_eq!(leader.held(), []);
+        }
+    }
+}
+
+#[test]
+fn a_hold_is_reported_also_while_its_producer_pauses() {
+    let mut leader = Leader::default();
+    leader.run(10, &[SMALL_BATCHES]);
+    leader.run(10, &[]);
+    assert_eq!(leader.held(), [ORDERS]);
+}
+
+#[test]
 fn the_bucket_returns_once_the_producer_is_tuned() {
     let mut leader = Leader::default();
     leader.run(3_600, &[SMALL_BATCHES]);
