@@ -9,10 +9,13 @@ use super::execution::output;
 use crate::{execute, programs};
 
 /// Commit of the last release.
-const RELEASED_COMMIT: &str = "7ea6e5f8";
+const RELEASED_COMMIT: &str = "17bcac56";
+/// Commit of the last release with another version than this tree's. The upgrade on Kubernetes
+/// changes the image's tag, which is that version.
+const IMAGE_COMMIT: &str = "7ea6e5f8";
 /// The commits of the releases that support clusters of several brokers. A rolling upgrade from
 /// each of them must work.
-pub(super) const UPGRADED_COMMITS: [&str; 3] = ["cef6a7d", RELEASED_COMMIT, "17bcac56"];
+pub(super) const UPGRADED_COMMITS: [&str; 3] = ["cef6a7d", "7ea6e5f8", RELEASED_COMMIT];
 const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 
@@ -21,7 +24,7 @@ const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 pub(super) enum Release {
     /// The unoptimised programs of this commit.
     Programs(&'static str),
-    /// The last release's chart and image.
+    /// The chart and image of [`IMAGE_COMMIT`].
     Image,
 }
 
@@ -29,7 +32,7 @@ impl Release {
     pub(super) fn description(self) -> String {
         match self {
             Release::Programs(commit) => format!("{PROGRAMS_VARIABLE}={commit}"),
-            Release::Image => format!("{CHECKOUT_VARIABLE}={RELEASED_COMMIT}"),
+            Release::Image => format!("{CHECKOUT_VARIABLE}={IMAGE_COMMIT}"),
         }
     }
 
@@ -42,7 +45,10 @@ impl Release {
                 let directory = output(script.arg(commit))?;
                 Ok((PROGRAMS_VARIABLE, directory.trim_end().into()))
             }
-            Release::Image => Ok((CHECKOUT_VARIABLE, checkout()?)),
+            Release::Image => match std::env::var_os(CHECKOUT_VARIABLE) {
+                Some(directory) => Ok((CHECKOUT_VARIABLE, std::path::absolute(directory)?)),
+                None => Ok((CHECKOUT_VARIABLE, checkout(IMAGE_COMMIT)?)),
+            },
         }
     }
 }
@@ -51,25 +57,22 @@ impl Release {
 pub(crate) fn programs() -> Result<PathBuf> {
     match std::env::var_os(PROGRAMS_VARIABLE) {
         Some(directory) => Ok(std::path::absolute(directory)?),
-        None => Ok(checkout()?
+        None => Ok(checkout(RELEASED_COMMIT)?
             .join("target")
             .join(programs::target())
             .join("release")),
     }
 }
 
-/// Returns the release's source tree, in which `cargo xtask image` has run.
-fn checkout() -> Result<PathBuf> {
-    if let Some(directory) = std::env::var_os(CHECKOUT_VARIABLE) {
-        return Ok(std::path::absolute(directory)?);
-    }
+/// Returns a release's source tree, in which `cargo xtask image` has run.
+fn checkout(commit: &str) -> Result<PathBuf> {
     let target = programs::workspace(crate::repository())?.target_directory;
-    let source = target.join(format!("released-{RELEASED_COMMIT}"));
+    let source = target.join(format!("released-{commit}"));
     std::fs::create_dir_all(&source)?;
     let archive = source.join("source.tar");
     execute(
         Command::new("git")
-            .args(["archive", RELEASED_COMMIT, "--output", archive.as_str()])
+            .args(["archive", commit, "--output", archive.as_str()])
             .current_dir(crate::repository()),
     )?;
     execute(

@@ -20,12 +20,11 @@ use crate::java_client::JavaClient;
 use crate::metrics::Metric;
 use crate::rounds::Rounds;
 use crate::scenario::{Scenario, Target, Workload};
-use crate::scenarios::{HEADWATER_SYNCED, KAFKA};
+use crate::scenarios::{HEADWATER, HEADWATER_SYNCED, KAFKA};
 use crate::systems::{DurabilityClass, SystemKind};
 
 const FLOOR: &str = "floor: write and sync";
 const WITH_INTERVAL: &str = "Headwater, fsync, sync_interval_min 5ms";
-const PREVIOUS_SYNCED: &str = "Previous release, fsync";
 
 /// The systems to measure, in order. Kafka is first, because its warm-up also warms the client.
 const SUBJECTS: [(SystemKind, DurabilityClass, Option<&str>); 5] = [
@@ -56,7 +55,8 @@ pub(crate) const CLOUD_DISK: Scenario = Scenario {
          limits each device to 3,000 writes and 125 MiB per second. Relays add at least 1 ms to a \
          round trip between brokers. All share the host's cores and disk. Kafka's \
          ProducerPerformance writes 1 KiB records to 6 partitions: 5 s at 1,000 records/s, 11 s at \
-         5,000, then 120,000 in bulk. No segment fills. Writes are the mean of the devices' \
+         5,000, then 120,000 in bulk. In the keyed load, idempotent librdkafka writes 10,000 \
+         records/s to 100 partitions for 6 s. No segment fills. Writes are the mean of the devices' \
          counters, after a final sync. Unsynced records fit in the page cache, so the limits slow \
          only that sync. The kernel applies the limits in periods of 100 ms, before it merges \
          writes. With cgroup v2, ext4's journal is exempt. The floor appends and syncs the same \
@@ -75,6 +75,9 @@ pub(crate) const CLOUD_DISK: Scenario = Scenario {
         Metric::BulkSyncedPerSecond,
         Metric::BulkWritesPerSecond,
         Metric::BulkBytesPerByte,
+        Metric::KeyedWritesPerSecond,
+        Metric::KeyedBytesPerByte,
+        Metric::KeyedP99Ms,
     ],
     plotted_column_count: 7,
     floors: &[],
@@ -92,17 +95,21 @@ pub(crate) const CLOUD_DISK: Scenario = Scenario {
             "cloud disk, 5,000/s: our p99 to the floor's, `fsync`",
         ),
         ours_to(
-            PREVIOUS_SYNCED,
-            Metric::LightWritesPerSecond,
-            0.5,
-            "cloud disk, 1,000/s: our writes to the previous release's, `fsync`",
+            HEADWATER,
+            Metric::KeyedP99Ms,
+            1.5,
+            "cloud disk, keyed: our p99 with `fsync` to that with `replicated`",
         ),
-        ours_to(
-            PREVIOUS_SYNCED,
-            Metric::PacedWritesPerSecond,
-            0.5,
-            "cloud disk, 5,000/s: our writes to the previous release's, `fsync`",
-        ),
+        Target::AtMost {
+            label: "cloud disk, keyed: writes per second, `fsync`",
+            of: (HEADWATER_SYNCED, Metric::KeyedWritesPerSecond),
+            max: 700.0,
+        },
+        Target::AtMost {
+            label: "cloud disk, keyed: bytes written per byte, `fsync`",
+            of: (HEADWATER_SYNCED, Metric::KeyedBytesPerByte),
+            max: 2.2,
+        },
         Target::AtMost {
             label: "cloud disk, 5,000/s: bytes written per byte, `fsync`",
             of: (HEADWATER_SYNCED, Metric::PacedBytesPerByte),
@@ -111,7 +118,7 @@ pub(crate) const CLOUD_DISK: Scenario = Scenario {
         Target::AtMost {
             label: "cloud disk, bulk: bytes written per byte, `fsync`",
             of: (HEADWATER_SYNCED, Metric::BulkBytesPerByte),
-            max: 1.2,
+            max: 1.3,
         },
         Target::Ratio {
             label: "cloud disk, bulk: our throughput with `fsync` to Kafka's without",

@@ -117,11 +117,9 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
         (SystemKind::Headwater, DurabilityClass::Unsynced),
         (SystemKind::Headwater, DurabilityClass::Fsynced),
         (SystemKind::Kafka, DurabilityClass::Unsynced),
+        (SystemKind::Previous, DurabilityClass::Unsynced),
+        (SystemKind::Previous, DurabilityClass::Fsynced),
     ];
-    if !uses_tls {
-        subjects.push((SystemKind::Previous, DurabilityClass::Unsynced));
-        subjects.push((SystemKind::Previous, DurabilityClass::Fsynced));
-    }
     subjects.retain(|(kind, _)| bench.has(*kind));
     let [bulk, paced] = [BULK_RECORDS, PACED_RECORDS].map(|count| bench.scaled_count(count));
     let warm_up = |bench: &mut Bench, clusters: &mut Clusters, kind| -> Result<()> {

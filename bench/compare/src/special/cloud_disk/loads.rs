@@ -13,6 +13,7 @@ use crate::bench::Bench;
 use crate::clusters::Session;
 use crate::interrupt;
 use crate::java_client::JavaClient;
+use crate::librdkafka::KeyedLoad;
 use crate::metrics::{Metric, Sample};
 use crate::rounds::Outcome;
 use crate::systems::{DurabilityClass, parse_producer_performance};
@@ -53,6 +54,16 @@ pub(super) const PACED: &[Paced] = &[
     },
 ];
 
+/// The load of librdkafka.
+const KEYED: Paced = Paced {
+    per_second: 10_000,
+    seconds: 6,
+    writes: Metric::KeyedWritesPerSecond,
+    bytes_per_byte: Metric::KeyedBytesPerByte,
+    p99: Metric::KeyedP99Ms,
+};
+const KEYED_PARTITIONS: u32 = 100;
+
 impl Paced {
     fn sample(&self, records: u64, writes: &Writes, p99_ms: f64) -> Sample {
         Sample::from([
@@ -63,7 +74,8 @@ impl Paced {
     }
 }
 
-/// Applies the `paced` loads and then the bulk load to a new topic.
+/// Applies the `paced` loads and then the bulk load to a new topic. Unless `paced` is empty, as in a
+/// warm-up, the keyed load follows on another topic.
 pub(super) fn measure(
     bench: &mut Bench,
     deployment: &mut Deployment<'_>,
@@ -127,7 +139,40 @@ pub(super) fn measure(
 
     session.run("verify", &format!("records {stored}"))?;
     delete_and_trim(&mut session, disks, stored * RECORD_BYTES)?;
+    if !paced.is_empty() {
+        session.topic = bench.next_topic();
+        sample.extend(measure_keyed(bench, &mut session, disks, class)?);
+    }
     Ok((sample, "count, offsets, CRC of each batch"))
+}
+
+fn measure_keyed(
+    bench: &Bench,
+    session: &mut Session<'_>,
+    disks: &[Disk<'_>],
+    class: DurabilityClass,
+) -> Result<Sample> {
+    session.create(KEYED_PARTITIONS, class)?;
+    session.run("prime", &format!("partitions {KEYED_PARTITIONS}"))?;
+    let load = KeyedLoad {
+        port: session.cluster.kafka_port(0, false)?,
+        topic: &session.topic,
+        records: bench.scaled_count(KEYED.per_second * KEYED.seconds),
+        per_second: KEYED.per_second,
+        warm_up: bench.scaled_count(KEYED.per_second),
+    };
+    let records = load.records;
+    let (report, writes) = count_writes(disks, || load.run())?;
+    let p99_us = report.p99_us.context("no latency in the report")?;
+    let stored = u64::from(KEYED_PARTITIONS) + records;
+    session.run("verify", &format!("records {stored}"))?;
+    delete_and_trim(session, disks, stored * RECORD_BYTES)?;
+    // Nothing is written while Python starts, so that time must not lower the rate.
+    let writes = Writes {
+        seconds: report.seconds.min(writes.seconds),
+        ..writes
+    };
+    Ok(KEYED.sample(records, &writes, p99_us / 1e3))
 }
 
 /// Deletes the topic, and waits until its files are gone, so that the deletion does not slow the
