@@ -74,6 +74,23 @@ impl ClusterService for Service {
         Ok(Response::new(v1::ListBrokersResponse { brokers, names }))
     }
 
+    async fn find_nearest_broker(
+        &self,
+        request: Request<v1::FindNearestBrokerRequest>,
+    ) -> Result<Response<v1::FindNearestBrokerResponse>, Status> {
+        let cluster_id = self.broker.cluster_id().to_string();
+        let expected = &request.get_ref().cluster_id;
+        if !expected.is_empty() && *expected != cluster_id {
+            let message = format!("this broker belongs to another cluster, {cluster_id}");
+            return Err(BrokerError::invalid("cluster_id", message).into());
+        }
+        let nearest_address = self.broker.nearest_address(&self.principal(&request));
+        Ok(Response::new(v1::FindNearestBrokerResponse {
+            nearest_address: nearest_address.unwrap_or_default(),
+            cluster_id,
+        }))
+    }
+
     async fn get_broker_settings(
         &self,
         request: Request<v1::GetBrokerSettingsRequest>,

@@ -6,7 +6,7 @@ use futures::stream::Empty;
 use headwater_boxed::boxed;
 use headwater_broker_service::facade::{FetchEntry, FetchRequest, FetchedPartition, ReadFormat};
 use headwater_broker_service::peer::forward::{FIRST_RECORDS_HEADER, WAIT_ONLY_HEADER};
-use headwater_broker_service::runtime::auth::{Action, Principal};
+use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::RESPONSE_BYTES_DEFAULT;
 use headwater_broker_service::runtime::memory::HeldMemory;
@@ -81,7 +81,12 @@ impl ConsumerService for Service {
         self.broker
             .throttle(&principal, QuotaKind::ConsumeBytes, 0)
             .await;
-        let (mut fetched, mut memory) = self.broker.fetch_for(&principal, fetch).await;
+        let (mut fetched, mut memory) = if fetch.wait.is_zero() || fetch.bytes_min == 0 {
+            // Clients also fetch to look up a partition's offsets, and need the leader's then.
+            self.broker.fetch_for(&principal, fetch).await
+        } else {
+            self.broker.fetch_nearest(&principal, fetch).await
+        };
         self.broker
             .check_session(&principal)
             .map_err(BrokerError::from)?;
@@ -161,9 +166,15 @@ impl Service {
         let v1::FetchPartition {
             topic, partition, ..
         } = entry;
-        let partition = self
-            .broker
-            .authorized_route(principal, Action::Read, topic, *partition)?;
+        // A client's rack does not let this broker respond as a follower, because only a broker that
+        // forwards the fetch is known to retry at the leader.
+        let rack = principal.rack().filter(|_| principal.is_internal());
+        let partition = self.broker.authorized_read_route(
+            principal,
+            topic,
+            *partition,
+            rack.unwrap_or_default(),
+        )?;
         partition.check_topic(&entry.topic_id)?;
         Ok(FetchEntry {
             position: convert::position(entry.position)?,

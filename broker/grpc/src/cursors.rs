@@ -241,7 +241,7 @@ impl CursorReader {
         let read = {
             let broker = broker.clone();
             let principal = self.principal.clone();
-            Box::pin(async move { broker.fetch_for(&principal, fetch).await })
+            Box::pin(async move { broker.fetch_nearest(&principal, fetch).await })
         };
         let (mut fetched, memory) = spawn_if_pending(read).await;
         let mut fetched = fetched.pop().expect("one result per entry");
@@ -264,9 +264,12 @@ impl CursorReader {
                     && fetched.next_offset == cursor.next_offset
                 {
                     let broker = broker.clone();
+                    let principal = self.principal.clone();
                     let leader = remote.leader;
                     let task = tokio::spawn(async move {
-                        broker.wait_for_remote_records(leader, &entry).await;
+                        broker
+                            .wait_for_remote_records(&principal, leader, &entry)
+                            .await;
                         waiter.wake(cursor_id);
                     });
                     cursor.wake_task = Some(AbortOnDropHandle::new(task));

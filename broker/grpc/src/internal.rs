@@ -12,6 +12,7 @@ use headwater_broker_service::facade::Broker;
 use headwater_broker_service::metadata::MetadataHandle;
 use headwater_broker_service::peer::finding_service::FindingServer;
 use headwater_broker_service::peer::forward::ForwardServer;
+use headwater_broker_service::peer::forward::RACK_HEADER;
 use headwater_broker_service::peer::mirror_reports::MirrorReportServer;
 use headwater_broker_service::peer::origin::{Origin, check_recipient};
 use headwater_broker_service::peer::peer_service::PeerServer;
@@ -289,7 +290,9 @@ fn authenticate(
         Some("operator") => {
             Ok(Principal::operator(address).with_direct(metadata.contains_key(DIRECT_HEADER)))
         }
-        Some("broker") => Ok(Principal::broker(address)),
+        Some("broker") => {
+            Ok(Principal::broker(address).with_rack(text(RACK_HEADER).unwrap_or_default()))
+        }
         _ => {
             let message = "the internal listener needs `headwater-role`, operator or broker";
             Err(status_with_reason(Reason::RoleUnknown, message))

@@ -11,6 +11,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::facade::authorization_header::log_in;
+use headwater_broker_service::peer::forward::RACK_HEADER;
 use headwater_broker_service::runtime::auth::{ClientInfo, ConnectionPermit, Principal};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::CALL_BYTES;
@@ -31,7 +32,6 @@ use super::transport::ConnectionInfo;
 /// Header sent by clients that connect to other brokers themselves. Their requests are not
 /// forwarded, but rejected with the address of the responsible broker.
 pub(super) const DIRECT_HEADER: &str = "headwater-direct";
-const RACK_HEADER: &str = "headwater-rack";
 const CLIENT_ID_HEADER: &str = "headwater-client-id";
 
 /// A connection's last login. Further calls with the same header skip the password check.

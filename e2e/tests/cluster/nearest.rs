@@ -7,13 +7,17 @@ use std::time::Duration;
 use headwater_client::{
     Client, ClientConfig, Consumer, Position, Producer, ProducerConfig, ProducerRecord,
 };
-use headwater_e2e::{Broker, Process, Tool, require};
+use headwater_e2e::{Broker, BrokerOptions, Process, Tool, require, start_cluster};
+use headwater_proto::v1;
+use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use headwater_wait::observe;
 use tempfile::NamedTempFile;
 use tokio::time::timeout;
 
+use crate::fixture::wait_until_live;
 use crate::harness::WAIT;
 use crate::isolation::{PARTITIONS, create_topic, kcat, start, wait_until_third_is_deposed};
+use crate::quorum::await_voters;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const FOLLOWER_BYTES: &str = "headwater_follower_fetched_bytes_total";
@@ -24,6 +28,13 @@ fn remote_bytes(brokers: &[Broker]) -> f64 {
     remote
         .map(|it| it.metric("headwater_fetched_bytes_total"))
         .sum()
+}
+
+fn in_rack(rack: &str) -> BrokerOptions {
+    BrokerOptions {
+        settings: vec![format!("rack={rack}")],
+        ..BrokerOptions::default()
+    }
 }
 
 /// Appends one record to each partition.
@@ -100,6 +111,96 @@ async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
 
     brokers[2].kill();
     rounds.run().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_joins_while_its_rack_is_down_moves_there_later() {
+    let (mut brokers, _secret) = start_cluster(["far", "far", "near"].map(in_rack));
+    await_voters(&brokers[0], &[1, 2, 3]).await;
+    let config = ClientConfig::new(brokers[0].endpoint()).rack("near");
+    let client = Client::connect(config).await.unwrap();
+    create_topic(&client).await;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    let join = |group| client.group(group).topic("t").start(Position::Earliest);
+    // The groups' topic is created with the first group, and needs all brokers for its replicas.
+    let first = join("first").build().await.unwrap();
+    first.close().await.unwrap();
+    brokers[2].stop();
+    let mut member = join("g").build().await.unwrap();
+    let mut round = async || {
+        produce(&producer, 0).await;
+        let mut count = 0;
+        while count < PARTITIONS as usize {
+            let batch = timeout(TIMEOUT, member.next_batch()).await.unwrap();
+            count += batch.unwrap().records.len();
+        }
+    };
+    round().await;
+
+    brokers[2].restart();
+    WAIT.until("only the nearest broker serves", async || {
+        let before = remote_bytes(&brokers);
+        round().await;
+        observe(remote_bytes(&brokers), |after| *after == before)
+    })
+    .await;
+}
+
+/// Fetches partition 0 through one broker, as the SDKs for other languages do.
+async fn fetch_through(broker: &Broker, offset: i64) -> v1::PartitionData {
+    let mut request = tonic::Request::new(v1::FetchRequest {
+        partitions: vec![v1::FetchPartition {
+            topic: "t".to_owned(),
+            position: Some(v1::Position {
+                position: Some(v1::position::Position::Offset(offset)),
+            }),
+            ..Default::default()
+        }],
+        min_bytes: 1,
+        max_wait_ms: 1_000,
+        ..Default::default()
+    });
+    request
+        .metadata_mut()
+        .insert("headwater-rack", "near".parse().unwrap());
+    let mut service = ConsumerServiceClient::connect(format!("http://{}", broker.endpoint()))
+        .await
+        .unwrap();
+    service
+        .fetch(request)
+        .await
+        .unwrap()
+        .into_inner()
+        .partitions
+        .remove(0)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_broker_reads_from_the_follower_in_its_rack_and_leaves_errors_to_the_leader() {
+    let (brokers, _secret) = start_cluster(["far", "near", "near"].map(in_rack));
+    wait_until_live(&brokers[0], 3);
+    brokers[0].run("topic create t --partitions 1 -r 2");
+    brokers[0].run("cluster move t 0 --to 1,2 --yes --wait");
+    let client = brokers[0].client().await;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    producer
+        .send(ProducerRecord::new("t", "tea"))
+        .await
+        .unwrap()
+        .await
+        .unwrap();
+
+    // The second broker is the follower, and the third has no replica.
+    for through in &brokers[1..] {
+        WAIT.until("the follower serves", async || {
+            let before = brokers[1].metric(FOLLOWER_BYTES);
+            let fetched = fetch_through(through, 0).await;
+            fetched.records.len() == 1 && brokers[1].metric(FOLLOWER_BYTES) > before
+        })
+        .await;
+        let error = fetch_through(through, 5).await.error.unwrap();
+        assert_eq!(error.reason, "OFFSET_OUT_OF_RANGE");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,4 +1,4 @@
-//! Rack-aware producers stay in their rack, leave it while its broker is down, and return.
+//! Rack-aware producers and consumers stay in their rack, leave it while its broker is down, and return.
 
 use std::collections::BTreeSet;
 
@@ -93,5 +93,65 @@ async fn keyless_records_stay_in_their_rack_and_survive_its_loss() {
         acknowledged.sort();
         let stored = Vec::from_iter(read_log(&client, workload.sdk).await.into_keys());
         assert_eq!(stored, acknowledged, "{:?}", workload.sdk);
+    }
+}
+
+/// Returns the bytes that the brokers outside the clients' rack have served to readers.
+fn remotely_served_bytes(site: &Site) -> f64 {
+    let remote = site.cluster.brokers[..2].iter();
+    remote
+        .map(|it| it.metric("headwater_fetched_bytes_total"))
+        .sum()
+}
+
+/// Waits until each group has consumed a round of new records, and all before them.
+async fn consume_round(workloads: &[Workload]) {
+    next_partitions(workloads).await;
+    for workload in workloads {
+        let acknowledged = BTreeSet::from_iter(workload.acknowledged());
+        let is_consumed = async || workload.consumed().is_superset(&acknowledged);
+        WAIT.until(&format!("{:?} consumes", workload.sdk), is_consumed)
+            .await;
+    }
+}
+
+async fn wait_until_reads_stay_in_rack(site: &Site, workloads: &[Workload]) {
+    WAIT.until("only the broker in the rack serves", async || {
+        let before = remotely_served_bytes(site);
+        consume_round(workloads).await;
+        observe(remotely_served_bytes(site), |after| *after == before)
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn groups_read_in_their_rack_and_survive_its_loss() {
+    let mut site = Site::in_racks(["zone-a", "zone-b", RACK].map(Some));
+    let mut workloads = Workload::for_each_sdk();
+    for name in Sdk::selected().into_iter().map(Sdk::name) {
+        site.cluster
+            .administer(&format!("topic create {name} --partitions 6"));
+    }
+    site.wait_until_in_sync().await;
+    // The consumers run in processes of their own, so no producer moves their connections.
+    workloads.iter_mut().for_each(|it| it.start(&site));
+    wait_until_reads_stay_in_rack(&site, &workloads).await;
+
+    site.cluster.brokers[2].kill();
+    consume_round(&workloads).await;
+    site.cluster.brokers[2].restart();
+    site.wait_until_in_sync().await;
+    wait_until_reads_stay_in_rack(&site, &workloads).await;
+
+    workloads.iter_mut().for_each(Workload::stop_producer);
+    let client = site.client().await;
+    for workload in &workloads {
+        let log = read_log(&client, workload.sdk).await;
+        WAIT.until("the group has read the log", async || {
+            workload.consumed().len() >= log.len()
+        })
+        .await;
+        workload.check(&log);
     }
 }

@@ -507,6 +507,25 @@ pub struct BrokerSetting {
     #[prost(string, optional, tag = "4")]
     pub resolved_value: ::core::option::Option<::prost::alloc::string::String>,
 }
+/// Request for `FindNearestBroker`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FindNearestBrokerRequest {
+    /// If set, a broker of another cluster fails the call with `INVALID_REQUEST`.
+    #[prost(string, tag = "1")]
+    pub cluster_id: ::prost::alloc::string::String,
+}
+/// Response for `FindNearestBroker`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FindNearestBrokerResponse {
+    /// The `host:port` of a broker in the client's rack. Empty if this broker is in that rack, if no
+    /// broker is, or if the client reaches the cluster through one address. Behind a forwarded port the
+    /// address may lead elsewhere, so repeat the call there with `cluster_id` before you switch to it.
+    #[prost(string, tag = "1")]
+    pub nearest_address: ::prost::alloc::string::String,
+    /// The cluster's UUID.
+    #[prost(string, tag = "2")]
+    pub cluster_id: ::prost::alloc::string::String,
+}
 /// Request for `GetMetadata`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetMetadataRequest {
@@ -1351,6 +1370,18 @@ pub mod cluster_service_client {
             let path = "/headwater.v1.ClusterService/ListBrokers";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+        /// client that calls only one broker can switch to it, and so avoid traffic between racks.
+        pub async fn find_nearest_broker(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FindNearestBrokerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FindNearestBrokerResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.ClusterService/FindNearestBroker";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
         /// Returns the settings with which a broker runs. Credentials in URLs are masked.
         pub async fn get_broker_settings(
             &mut self,
@@ -1585,6 +1616,17 @@ pub mod cluster_service_server {
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("ListBrokers"))
+        }
+        /// Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+        /// client that calls only one broker can switch to it, and so avoid traffic between racks.
+        async fn find_nearest_broker(
+            &self,
+            request: tonic::Request<super::FindNearestBrokerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FindNearestBrokerResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("FindNearestBroker"))
         }
         /// Returns the settings with which a broker runs. Credentials in URLs are masked.
         async fn get_broker_settings(
@@ -1863,6 +1905,17 @@ pub mod cluster_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as ClusterService>::list_brokers(inner, request)
+                    })
+                }
+                "/headwater.v1.ClusterService/FindNearestBroker" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ClusterService>::find_nearest_broker(inner, request)
                     })
                 }
                 "/headwater.v1.ClusterService/GetBrokerSettings" => {
@@ -3014,6 +3067,9 @@ pub mod group_service_server {
     }
 }
 /// Request for `Fetch`.
+///
+/// With the header `headwater-rack`, a request that waits for records is served from a replica in
+/// this broker's rack where possible. Its offsets may then lag slightly behind the leader's.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FetchRequest {
     /// The partitions to read. At least one is required.
@@ -3560,7 +3616,8 @@ pub struct AssignedPartition {
     /// `ConsumePause` do not apply to the partition.
     ///
     /// On a call with the header `headwater-direct`, the field is set if this broker is not the
-    /// leader. Read the partition from its leader with `Subscribe`.
+    /// leader, or is in another rack than the header `headwater-rack` names. Read the partition with
+    /// `Subscribe`.
     ///
     /// On a call without that header, the field is set only if the partition has no reachable leader.
     /// The broker sends `draining` once the leader is back. Open a new stream then.

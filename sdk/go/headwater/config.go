@@ -28,8 +28,8 @@ type Config struct {
 	Endpoint string
 	// Namespace applies to topic and group names without a slash. Default: HEADWATER_NAMESPACE.
 	Namespace string
-	// Rack is the client's rack or zone. A client that produces switches its connection to a broker
-	// in this rack. Default: HEADWATER_CLIENT_RACK.
+	// Rack is the client's rack or zone. The client switches its connection to a broker in this
+	// rack. Default: HEADWATER_CLIENT_RACK.
 	Rack string
 	// CAFile is a PEM file that replaces the system's roots. It turns TLS on.
 	// Default: HEADWATER_CA_FILE.

@@ -153,7 +153,7 @@ func (c *cursorSender) produce(ctx context.Context, records []*v1.Record) ([]*v1
 	c.cursor = response.Cursor
 	c.bytesMax = min(p.batchBytes, int(response.BatchBytesMax))
 	if response.NearestAddress != "" {
-		c.caller.prefer(response.NearestAddress, &v1.ProduceRecordsRequest{Topic: p.topic, Cursor: response.Cursor})
+		c.caller.prefer(response.NearestAddress, producerProbe(p.topic, response.Cursor))
 	}
 	return response.Records, nil
 }

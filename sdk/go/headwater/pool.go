@@ -35,11 +35,12 @@ type pool struct {
 	// The client has credentials but no TLS, so it may connect only to loopback addresses.
 	isLoopbackOnly bool
 
-	mu       sync.Mutex
-	security credentials.TransportCredentials
-	current  int
-	conns    []*grpc.ClientConn // one for each address, then the one to the client's rack
-	probedAt time.Time
+	mu         sync.Mutex
+	security   credentials.TransportCredentials
+	current    int
+	conns      []*grpc.ClientConn // one for each address, then the one to the client's rack
+	probedAt   time.Time
+	searchedAt time.Time
 }
 
 type connection struct {

@@ -176,7 +176,7 @@ func (s *setup) approachRack(ctx context.Context) error {
 	}
 	s.view.rackCursor = response.Cursor
 	if response.NearestAddress != "" {
-		s.caller.prefer(response.NearestAddress, &v1.ProduceRecordsRequest{Topic: s.settings.topic, Cursor: response.Cursor})
+		s.caller.prefer(response.NearestAddress, producerProbe(s.settings.topic, response.Cursor))
 	}
 	return nil
 }

@@ -13,24 +13,52 @@ import (
 
 const probeInterval = 10 * time.Second
 
+// rackProbe is a request that only a broker of the same cluster accepts. Its response names a broker
+// in the client's rack, unless the responding broker is in that rack.
+type rackProbe struct {
+	method   string
+	request  any
+	response interface{ GetNearestAddress() string }
+}
+
+func producerProbe(topic string, cursor []byte) rackProbe {
+	request := &v1.ProduceRecordsRequest{Topic: topic, Cursor: cursor}
+	return rackProbe{v1.ProducerService_ProduceRecords_FullMethodName, request, &v1.ProduceRecordsResponse{}}
+}
+
+// seekRack switches the client to a broker in its rack, if the current one is elsewhere. Consumers
+// call it often. It asks the current broker in the background, at most once per `probeInterval`.
+func (c caller) seekRack() {
+	if c.rack == "" || !c.pool.startSearch() {
+		return
+	}
+	c.inspect = nil
+	c.pool.runUntilClosed(func(ctx context.Context) {
+		conn, err := c.pool.get()
+		if err != nil {
+			return
+		}
+		found := &v1.FindNearestBrokerResponse{}
+		probe := rackProbe{v1.ClusterService_FindNearestBroker_FullMethodName, &v1.FindNearestBrokerRequest{}, found}
+		// Brokers before 0.3.0 lack the call. Any other failure also hits the consumer's own calls,
+		// which report it.
+		if isInRack, err := c.probe(ctx, conn.ClientConn, probe); err != nil || isInRack {
+			return
+		}
+		request := &v1.FindNearestBrokerRequest{ClusterId: found.ClusterId}
+		c.prefer(found.NearestAddress, rackProbe{probe.method, request, &v1.FindNearestBrokerResponse{}})
+	})
+}
+
 // prefer tries to switch the client to `address`, which should be a broker in the client's rack. It
-// sends the request `probe` there in the background, and switches only if the broker accepts the
-// request and names no nearer broker.
-func (c caller) prefer(address string, probe *v1.ProduceRecordsRequest) {
+// sends `probe` there in the background, and switches only if the broker accepts the request and
+// names no nearer broker.
+func (c caller) prefer(address string, probe rackProbe) {
 	conn := c.pool.startProbe(address)
 	if conn == nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		select {
-		case <-c.pool.closed:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	go func() {
-		defer cancel()
+	c.pool.runUntilClosed(func(ctx context.Context) {
 		isInRack, err := c.probe(ctx, conn, probe)
 		if err != nil && ctx.Err() == nil {
 			c.log.warn("headwater: cannot use the broker in this rack", "address", address, "error", err)
@@ -38,20 +66,46 @@ func (c caller) prefer(address string, probe *v1.ProduceRecordsRequest) {
 		if !isInRack || !c.pool.moveTo(conn) {
 			conn.Close()
 		}
-	}()
+	})
 }
 
-func (c caller) probe(ctx context.Context, conn *grpc.ClientConn, request *v1.ProduceRecordsRequest) (isInRack bool, err error) {
+func (c caller) probe(ctx context.Context, conn *grpc.ClientConn, probe rackProbe) (isInRack bool, err error) {
 	authorization, err := c.authorization(ctx, false)
 	if err != nil {
 		return false, err
 	}
 	ctx = c.withHeaders(ctx, authorization)
-	method, response := v1.ProducerService_ProduceRecords_FullMethodName, &v1.ProduceRecordsResponse{}
-	if failure := c.attempt(ctx, connection{ClientConn: conn}, method, request, response, &peer.Peer{}); failure != nil {
+	if failure := c.attempt(ctx, connection{ClientConn: conn}, probe.method, probe.request, probe.response, &peer.Peer{}); failure != nil {
 		return false, failure
 	}
-	return response.NearestAddress == "", nil
+	return probe.response.GetNearestAddress() == "", nil
+}
+
+// runUntilClosed starts `work` in the background, with a context that ends when the pool is closed.
+func (p *pool) runUntilClosed(work func(context.Context)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		select {
+		case <-p.closed:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	go func() {
+		defer cancel()
+		work(ctx)
+	}()
+}
+
+// startSearch reports whether the last search for a broker in the rack was `probeInterval` ago.
+func (p *pool) startSearch() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isDue := time.Since(p.searchedAt) >= probeInterval
+	if isDue {
+		p.searchedAt = time.Now()
+	}
+	return isDue
 }
 
 // startProbe returns a new connection on which to test `address`. It returns nil if the last test

@@ -138,6 +138,7 @@ func (r *reader) fetch(ctx context.Context) ([]*v1.PartitionData, error) {
 		})
 	}
 	caller := r.client.caller
+	caller.seekRack()
 	caller.inspect = func(response any) *Error { return r.inspectFetch(response.(*v1.FetchResponse).Partitions) }
 	response, err := v1.NewConsumerServiceClient(caller).Fetch(ctx, request)
 	return response.GetPartitions(), err

@@ -157,6 +157,7 @@ func (s *session) step(ctx context.Context, now time.Time) error {
 	if !s.hasJoined || s.hasLeft {
 		return nil
 	}
+	s.caller.seekRack()
 	if g.needsPlainRecords && s.open.Encoding != v1.Encoding_ENCODING_RECORDS || s.caller.pool.hasMovedFrom(s.stream.route.conn) {
 		return errReopen
 	}

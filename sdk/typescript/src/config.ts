@@ -17,7 +17,7 @@ export interface ClientOptions {
   /** The namespace of topics and groups whose names have no `/`. Default: the cluster's. */
   namespace?: string;
   /**
-   * The client's rack or zone. A producing client switches to a broker in this rack, if there is one. Default:
+   * The client's rack or zone. The client switches to a broker in this rack, if there is one. Default:
    * `HEADWATER_CLIENT_RACK`.
    */
   rack?: string;

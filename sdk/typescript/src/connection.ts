@@ -4,6 +4,7 @@ import { Backoff } from "./backoff.js";
 import { Channel } from "./channel.js";
 import { type Config, isLoopback } from "./config.js";
 import { closed, HeadwaterError, isTransient, messageOf } from "./errors.js";
+import { ClusterServiceService } from "./gen/headwater/v1/cluster_service.js";
 import { type ProduceRecordsRequest, ProducerServiceService } from "./gen/headwater/v1/producer_service.js";
 import { Stream, type StreamListener } from "./stream.js";
 import type { Tracing } from "./tracing.js";
@@ -32,6 +33,7 @@ export class Connection {
   #channel: Channel | undefined;
   #channelCount = 0;
   #probedAt = -Infinity;
+  #searchedAt = -Infinity;
   #isClosed = false;
 
   constructor(config: Config) {
@@ -115,12 +117,32 @@ export class Connection {
    * without records. It carries a token from the current broker (`cursor`), which a broker of another cluster refuses.
    * The promise never rejects.
    */
-  async prefer(address: string, probe: ProduceRecordsRequest): Promise<void> {
+  prefer(address: string, probe: ProduceRecordsRequest): Promise<void> {
+    return this.#move(address, ProducerServiceService.produceRecords, probe);
+  }
+
+  /**
+   * Switches to a broker in the client's rack, if the current one is elsewhere. Consumers call it often. It asks the
+   * current broker at most once in ten seconds. The promise never rejects.
+   */
+  async seekRack(): Promise<void> {
+    if (this.rack === "" || performance.now() - this.#searchedAt < PROBE_INTERVAL_MS) return;
+    this.#searchedAt = performance.now();
+    const method = ClusterServiceService.findNearestBroker;
+    // Brokers before 0.3.0 lack the call. Any other failure also hits the consumer's own calls, which report it.
+    const found = await this.call(method, { clusterId: "" }, { retries: false }).catch(() => undefined);
+    if (found?.nearestAddress) await this.#move(found.nearestAddress, method, { clusterId: found.clusterId });
+  }
+
+  async #move<Request, Response extends { nearestAddress: string }>(
+    address: string,
+    method: MethodDefinition<Request, Response>,
+    probe: Request,
+  ): Promise<void> {
     const { isLoopbackOnly, authorization, requestTimeoutMs } = this.#config;
     if (this.#isClosed || (isLoopbackOnly && !isLoopback(address))) return;
     if (performance.now() - this.#probedAt < PROBE_INTERVAL_MS) return;
     this.#probedAt = performance.now();
-    const method = ProducerServiceService.produceRecords;
     const call = new AbortController();
     this.#calls.add(call);
     let spare: Channel | undefined;

@@ -110,6 +110,7 @@ export class Reader {
       partition,
       position,
     }));
+    void this.#connection.seekRack();
     const request = FetchRequest.create({ partitions, maxWaitMs: WAIT_MS, minBytes: 1, maxBytes, isolation });
     return this.#connection.call(ConsumerServiceService.fetch, request, {
       signal,

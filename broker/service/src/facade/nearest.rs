@@ -3,6 +3,7 @@
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::nearest;
+use headwater_core::produce::nearest_broker;
 use headwater_log::PartitionKey;
 
 use super::{Broker, Route, key_of};
@@ -22,6 +23,22 @@ pub fn nearest_follower(
 }
 
 impl Broker {
+    /// Returns the address of a broker in the client's rack. A client of the external listener gets
+    /// none, because it cannot reach other brokers.
+    pub fn nearest_address(&self, principal: &Principal) -> Option<String> {
+        let rack = principal.rack().filter(|_| !principal.is_external())?;
+        // Use the time to choose among the rack's brokers, which spreads the clients over them.
+        let nearest = nearest_broker(&self.image(), self.id(), rack, self.now().monotonic_ms)?;
+        Some(self.client_address(nearest))
+    }
+
+    /// Whether this broker and the client both have a rack, and those differ.
+    pub(super) fn is_in_other_rack(&self, principal: &Principal) -> bool {
+        let image = self.image();
+        let own = image.broker(self.id()).map_or("", |it| &it.rack);
+        !own.is_empty() && principal.rack().is_some_and(|rack| rack != own)
+    }
+
     /// Like [`Broker::route_for`], for a fetch at an offset by a client in `rack`, which may be
     /// empty.
     pub fn read_route_for(
@@ -70,7 +87,7 @@ impl Broker {
         Ok(())
     }
 
-    fn admit_follower_read(&self, partition: &PartitionRef, rack: &str) -> bool {
+    pub(super) fn admit_follower_read(&self, partition: &PartitionRef, rack: &str) -> bool {
         let (image, handle, now_ms) = (self.image(), &partition.handle, self.now().monotonic_ms);
         let nearest = image
             .partition(handle.key)

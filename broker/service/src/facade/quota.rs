@@ -133,9 +133,16 @@ impl Broker {
         principal: &Principal,
         request: FetchRequest,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
-        let (fetched, memory) = self.read_for(principal, request).await;
-        self.observe_sent(principal, fetched.iter().map(FetchedPartition::bytes).sum());
+        let (fetched, memory) = self.read_uncharged(principal, request).await;
+        self.charge_sent(principal, &fetched);
         (fetched, memory)
+    }
+
+    /// Counts records that are sent to a client, in its quota and in the traffic between zones.
+    pub(super) fn charge_sent(&self, principal: &Principal, fetched: &[FetchedPartition]) {
+        let bytes = fetched.iter().map(FetchedPartition::bytes).sum();
+        self.charge(principal, QuotaKind::ConsumeBytes, bytes);
+        self.observe_sent(principal, bytes);
     }
 
     /// Like [`Broker::fetch`], for a client. Withholds the records that it may no longer read, and

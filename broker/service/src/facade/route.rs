@@ -33,6 +33,7 @@ impl Broker {
             topic: topic.name.as_str().into(),
             key,
             leader,
+            follower_rack: None,
             isolation: Isolation::default(),
         };
         let destination = self.router().route(leader, handle.is_some(), is_direct);
@@ -196,6 +197,7 @@ impl Broker {
                     topic: partition.topic.clone(),
                     key,
                     leader,
+                    follower_rack: None,
                     isolation: Isolation::default(),
                 })
             }

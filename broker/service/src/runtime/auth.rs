@@ -118,7 +118,7 @@ impl Principal {
         self
     }
 
-    pub(crate) fn rack(&self) -> Option<&str> {
+    pub fn rack(&self) -> Option<&str> {
         self.rack.as_deref()
     }
 

@@ -67,7 +67,8 @@ type Forms = &'static [(Form, &'static [Need])];
 
 fn grpc_needs(method: &str) -> Forms {
     match method {
-        "GetCluster" | "ListBrokers" | "GetIdentity" | "CreateConsoleLink" => &[(Plain, &[])],
+        "GetCluster" | "ListBrokers" | "FindNearestBroker" | "GetIdentity"
+        | "CreateConsoleLink" => &[(Plain, &[])],
         "CheckPermission" => &[(Plain, &[]), (Named, &[(Describe, Cluster)])],
         "InitProducer" => &[(Plain, &[(Write, Topic)]), (Named, &[(Write, Producer)])],
         "Produce" => &[

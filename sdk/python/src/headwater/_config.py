@@ -28,7 +28,7 @@ class ClientOptions(TypedDict, total=False):
     namespace: str | None
     """The namespace of topics and groups without `/` in their name."""
     rack: str | None
-    """The client's rack or zone. A producing client switches to a broker there. Default: `HEADWATER_CLIENT_RACK`."""
+    """The client's rack or zone. The client switches to a broker there. Default: `HEADWATER_CLIENT_RACK`."""
     ca_file: str | os.PathLike[str] | None
     """A PEM file with the CAs to trust. It turns TLS on. Without it, an `https://` endpoint uses the system's CAs."""
     client_cert: str | os.PathLike[str] | None

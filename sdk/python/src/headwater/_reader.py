@@ -100,7 +100,9 @@ class Reader:
         for partition, offset in self._offsets.items():
             at = Position(offset=offset)
             request.partitions.add(topic=self._name, topic_id=self._topic_id, partition=partition, position=at)
-        response = await self._transport.call(request, FetchResponse, wait=_WAIT, validate=self._raise_fetch_error)
+        response = await self._transport.call(
+            request, FetchResponse, wait=_WAIT, seeks_rack=True, validate=self._raise_fetch_error
+        )
         for data in response.partitions:
             if data.HasField("error"):
                 self._transport.warn(f"retrying partition {data.partition} of {self._name}", from_entry(data.error))

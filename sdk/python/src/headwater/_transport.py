@@ -15,6 +15,7 @@ from headwater._config import Config
 from headwater._connection import Connection, Response, Stream, method_name
 from headwater._errors import Error, closed
 from headwater._loop import delegate, log, reset_on_fork
+from headwater.v1.cluster_service_pb2 import FindNearestBrokerRequest, FindNearestBrokerResponse
 from headwater.v1.producer_service_pb2 import ProduceRecordsRequest, ProduceRecordsResponse
 
 T = TypeVar("T")
@@ -52,6 +53,7 @@ class Transport:
         self._connections: set[Connection] = set()
         self._probe: asyncio.Task[None] | None = None
         self._next_probe_at = monotonic()
+        self._next_search_at = monotonic()
 
     async def call(
         self,
@@ -59,16 +61,20 @@ class Transport:
         response_type: type[Response],
         *,
         wait: float = 0,
+        seeks_rack: bool = False,
         validate: Callable[[Response], None] | None = None,
     ) -> Response:
         """Repeats the request until it succeeds, cannot succeed, or runs out of time.
 
         Args:
             wait: The seconds for which the request lets the broker wait for records. They are added to the timeout.
+            seeks_rack: Whether to call `seek_rack` too.
             validate: Checks each response. If it raises an `Error`, the attempt counts as failed with that error.
         """
 
         async def attempt(connection: Connection, authorization: str | None) -> Response:
+            if seeks_rack:
+                self.seek_rack()
             response = await connection.call(request, response_type, self.config.request_timeout + wait, authorization)
             if validate:
                 validate(response)
@@ -123,10 +129,18 @@ class Transport:
         The probe is a request without records. It carries a token from the current broker (`cursor`), which a broker of
         another cluster refuses.
         """
-        is_idle = self._probe is None or self._probe.done()
-        if is_idle and not self._is_closed and monotonic() >= self._next_probe_at and self.config.allows(address):
+        if monotonic() >= self._next_probe_at and self._may_probe() and self.config.allows(address):
             self._next_probe_at = monotonic() + _PROBE_INTERVAL
-            self._probe = asyncio.create_task(self._move(address, probe))
+            self._probe = asyncio.create_task(self._move(address, probe, ProduceRecordsResponse))
+
+    def seek_rack(self) -> None:
+        """Switches to a broker in the client's rack, if the current one is elsewhere. It does not wait.
+
+        Consumers call it often. It asks the current broker at most once in ten seconds.
+        """
+        if self.config.rack and monotonic() >= self._next_search_at and self._may_probe():
+            self._next_search_at = monotonic() + _PROBE_INTERVAL
+            self._probe = asyncio.create_task(self._find_nearest())
 
     def warn(self, context: str, error: Error) -> None:
         """Logs each reason at most once in a few seconds."""
@@ -170,12 +184,29 @@ class Transport:
                 self._close_unused()
             await asyncio.sleep(delay)
 
-    async def _move(self, address: str, probe: ProduceRecordsRequest) -> None:
+    def _may_probe(self) -> bool:
+        return not self._is_closed and (self._probe is None or self._probe.done())
+
+    async def _find_nearest(self) -> None:
+        try:
+            authorization = self.config.login.header() if self.config.login else None
+            request, timeout = FindNearestBrokerRequest(), self.config.request_timeout
+            found = await self._connect().call(request, FindNearestBrokerResponse, timeout, authorization)
+        except Error:
+            # Brokers before 0.3.0 lack the call. Any other failure also hits the consumer's own calls, which report it.
+            return
+        if found.nearest_address and self.config.allows(found.nearest_address):
+            probe = FindNearestBrokerRequest(cluster_id=found.cluster_id)
+            await self._move(found.nearest_address, probe, FindNearestBrokerResponse)
+
+    async def _move(
+        self, address: str, probe: Message, response_type: type[ProduceRecordsResponse | FindNearestBrokerResponse]
+    ) -> None:
         try:
             authorization = self.config.login.header() if self.config.login else None
             connection = Connection(address, self.config)
             self._connections.add(connection)
-            response = await connection.call(probe, ProduceRecordsResponse, self.config.request_timeout, authorization)
+            response = await connection.call(probe, response_type, self.config.request_timeout, authorization)
             if not response.nearest_address:
                 self._current = connection
         except Error as error:

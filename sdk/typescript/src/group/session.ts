@@ -238,7 +238,17 @@ export class Session {
     const isOverdue = isWaiting && ++this.#waitingTicks * TICK_MS > BROKER_HEARTBEAT_MS + requestTimeoutMs;
     if (isSilent || isOverdue) this.#stream?.abandon("no response in time", status.DEADLINE_EXCEEDED);
     else if (this.#silentTicks === SILENT_TICKS_MAX) void this.#checkSilence();
+    if (this.isJoined && this.#connection.rack !== "") this.#followRack();
     this.#listener.onTick();
+  }
+
+  /**
+   * Moves the stream once the client has switched to a broker in its rack. It cannot wait until no commit is in
+   * flight, because a member that commits after each batch nearly always has one. That commit is repeated.
+   */
+  #followRack(): void {
+    void this.#connection.seekRack();
+    if (this.#stream?.isCurrent === false) this.reopen();
   }
 
   /** Ends the stream if its broker ignores a request too. If it responds, the stream is merely slow. */

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::super::{Broker, Route};
 use super::memory::Reserve;
 use super::progress::FetchProgress;
-use super::{FetchEntry, FetchRequest, FetchedPartition, Payload, ReadFormat};
+use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
 use crate::runtime::error::BrokerError;
 use crate::runtime::memory::{ResponseMemory, Tenant};
 use crate::runtime::net::CloseHandle;
@@ -151,21 +151,6 @@ impl Broker {
             }
             (response_bytes, memory) = reserve();
         }
-    }
-
-    /// Waits until the remote `leader` has records or an error for `entry`. The wait reserves no
-    /// response memory.
-    #[boxed]
-    pub async fn wait_for_remote_records(&self, leader: BrokerId, entry: &FetchEntry) {
-        let params = FetchParams {
-            bytes_min: 1,
-            bytes_max: 1,
-            wait: self.limits().fetch_wait_max,
-            format: ReadFormat::Stored,
-        };
-        self.forwarding()
-            .wait_for_records(leader, &[entry], &params)
-            .await;
     }
 
     async fn wait_for_leader(

@@ -68,6 +68,11 @@ impl Broker {
         let progress = self.stable_offsets(principal, group, partitions).await?;
         let mut positions = StartPositions::default();
         let mut initial_offsets = Vec::new();
+        // A member in another rack follows the nearest replica by itself, even if this broker leads.
+        // That must not depend on today's replicas, because it holds as long as the assignment.
+        let reads_by_itself = principal.is_direct()
+            && self.is_in_other_rack(principal)
+            && self.image().brokers().count() > 1;
         for (key, progress) in progress {
             let progress = progress.without_sentinel();
             let resume_at = match &progress {
@@ -75,7 +80,10 @@ impl Broker {
                 Progress::NewPartition => Position::Earliest,
                 Progress::NoOffset | Progress::Pending => start,
             };
-            let Some(partition) = self.route_by_key(principal, key) else {
+            let route = self
+                .route_by_key(principal, key)
+                .filter(|_| !reads_by_itself);
+            let Some(partition) = route else {
                 self.add_unreachable(&mut positions, principal, key, resume_at);
                 continue;
             };

@@ -7,7 +7,7 @@ use futures::future::join_all;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
-use headwater_core::produce::{CursorMismatch, Part, Partitioner, ProduceCursor, nearest_broker};
+use headwater_core::produce::{CursorMismatch, Part, Partitioner, ProduceCursor};
 use headwater_core::reason::{ErrorClass, Reason};
 use headwater_core::replica::{
     Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection, check_ahead,
@@ -125,15 +125,6 @@ impl Broker {
                 nearest_address: self.nearest_address(principal),
             }),
         }
-    }
-
-    /// Returns the address of a broker in the client's rack. A client of the external listener gets
-    /// none, because it cannot reach other brokers.
-    fn nearest_address(&self, principal: &Principal) -> Option<String> {
-        let rack = principal.rack().filter(|_| !principal.is_external())?;
-        // Use the time to choose among the rack's brokers, which spreads the clients over them.
-        let nearest = nearest_broker(&self.image(), self.id(), rack, self.now().monotonic_ms)?;
-        Some(self.client_address(nearest))
     }
 
     fn cursor_topic(

@@ -21,7 +21,7 @@ use tonic::Status;
 
 use self::appends::Outbound;
 pub use self::groups::{ASSIGNMENT_POLL_INTERVAL, CoordinatorRequest};
-pub use self::partitions::{FIRST_RECORDS_HEADER, WAIT_ONLY_HEADER};
+pub use self::partitions::{FIRST_RECORDS_HEADER, RACK_HEADER, WAIT_ONLY_HEADER};
 pub(crate) use self::service::ForwardHandler;
 pub use self::service::ForwardServer;
 pub(crate) use self::wire::AppendOptions;

@@ -23,12 +23,15 @@ use crate::storage::partition::fetch::{
     FetchEntry, FetchParams, FetchedPartition, Payload, ReadFormat,
 };
 use crate::storage::partition::read::{Bounds, Isolation, Position, ResolvedPosition};
-use crate::storage::partition::route::RemotePartition;
+use crate::storage::partition::route::{RemotePartition, Route};
 
 /// This header requests a fetch response without records. Brokers before version 0.2.0 ignore it.
 pub const WAIT_ONLY_HEADER: &str = "headwater-wait-only";
 /// The limit of [`ReadFormat::FirstRecords`]. Brokers before version 0.3.0 ignore it.
 pub const FIRST_RECORDS_HEADER: &str = "headwater-first-records";
+/// The caller's rack. Between brokers, it asks a follower to serve the fetch. Brokers before version
+/// 0.3.0 ignore that, and respond with `NOT_LEADER`.
+pub const RACK_HEADER: &str = "headwater-rack";
 
 fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::FetchRequest> {
     let saturate = |value: usize| i32::try_from(value).unwrap_or(i32::MAX);
@@ -60,6 +63,13 @@ fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::F
     if let ReadFormat::FirstRecords(count) = params.format {
         let headers = request.metadata_mut();
         headers.insert(FIRST_RECORDS_HEADER, count.into());
+    }
+    let follower_rack = entries.iter().find_map(|entry| match &entry.partition {
+        Route::Remote(remote) => remote.follower_rack.as_deref(),
+        Route::Local(_) => None,
+    });
+    if let Some(rack) = follower_rack.and_then(|it| it.parse().ok()) {
+        request.metadata_mut().insert(RACK_HEADER, rack);
     }
     request
 }

@@ -23,7 +23,10 @@ pub struct RemotePartition {
     /// `namespace/name`.
     pub topic: Arc<str>,
     pub key: PartitionKey,
+    /// The broker that requests go to. That is a follower if `follower_rack` is set.
     pub leader: BrokerId,
+    /// The rack whose consumers that follower serves.
+    pub follower_rack: Option<Arc<str>>,
     pub isolation: Isolation,
 }
 

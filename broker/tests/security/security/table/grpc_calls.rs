@@ -97,6 +97,10 @@ pub(super) async fn call(
             ClusterServiceClient.get_cluster,
             v1::GetClusterRequest {}
         )),
+        "FindNearestBroker" => errors(&send!(
+            ClusterServiceClient.find_nearest_broker,
+            v1::FindNearestBrokerRequest::default()
+        )),
         "ListBrokers" => errors(&send!(
             ClusterServiceClient.list_brokers,
             v1::ListBrokersRequest {}

@@ -851,6 +851,109 @@ func (x *BrokerSetting) GetResolvedValue() string {
 	return ""
 }
 
+// Request for `FindNearestBroker`.
+type FindNearestBrokerRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If set, a broker of another cluster fails the call with `INVALID_REQUEST`.
+	ClusterId     string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindNearestBrokerRequest) Reset() {
+	*x = FindNearestBrokerRequest{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindNearestBrokerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindNearestBrokerRequest) ProtoMessage() {}
+
+func (x *FindNearestBrokerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindNearestBrokerRequest.ProtoReflect.Descriptor instead.
+func (*FindNearestBrokerRequest) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *FindNearestBrokerRequest) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+// Response for `FindNearestBroker`.
+type FindNearestBrokerResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `host:port` of a broker in the client's rack. Empty if this broker is in that rack, if no
+	// broker is, or if the client reaches the cluster through one address. Behind a forwarded port the
+	// address may lead elsewhere, so repeat the call there with `cluster_id` before you switch to it.
+	NearestAddress string `protobuf:"bytes,1,opt,name=nearest_address,json=nearestAddress,proto3" json:"nearest_address,omitempty"`
+	// The cluster's UUID.
+	ClusterId     string `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindNearestBrokerResponse) Reset() {
+	*x = FindNearestBrokerResponse{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindNearestBrokerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindNearestBrokerResponse) ProtoMessage() {}
+
+func (x *FindNearestBrokerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindNearestBrokerResponse.ProtoReflect.Descriptor instead.
+func (*FindNearestBrokerResponse) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *FindNearestBrokerResponse) GetNearestAddress() string {
+	if x != nil {
+		return x.NearestAddress
+	}
+	return ""
+}
+
+func (x *FindNearestBrokerResponse) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
 // Request for `GetMetadata`.
 type GetMetadataRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -864,7 +967,7 @@ type GetMetadataRequest struct {
 
 func (x *GetMetadataRequest) Reset() {
 	*x = GetMetadataRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +979,7 @@ func (x *GetMetadataRequest) String() string {
 func (*GetMetadataRequest) ProtoMessage() {}
 
 func (x *GetMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +992,7 @@ func (x *GetMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMetadataRequest.ProtoReflect.Descriptor instead.
 func (*GetMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetMetadataRequest) GetTopics() []string {
@@ -923,7 +1026,7 @@ type GetMetadataResponse struct {
 
 func (x *GetMetadataResponse) Reset() {
 	*x = GetMetadataResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +1038,7 @@ func (x *GetMetadataResponse) String() string {
 func (*GetMetadataResponse) ProtoMessage() {}
 
 func (x *GetMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +1051,7 @@ func (x *GetMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMetadataResponse.ProtoReflect.Descriptor instead.
 func (*GetMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetMetadataResponse) GetMetadata() *Metadata {
@@ -987,7 +1090,7 @@ type NearestReplica struct {
 
 func (x *NearestReplica) Reset() {
 	*x = NearestReplica{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1102,7 @@ func (x *NearestReplica) String() string {
 func (*NearestReplica) ProtoMessage() {}
 
 func (x *NearestReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1115,7 @@ func (x *NearestReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearestReplica.ProtoReflect.Descriptor instead.
 func (*NearestReplica) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *NearestReplica) GetTopic() string {
@@ -1047,7 +1150,7 @@ type WatchMetadataRequest struct {
 
 func (x *WatchMetadataRequest) Reset() {
 	*x = WatchMetadataRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1162,7 @@ func (x *WatchMetadataRequest) String() string {
 func (*WatchMetadataRequest) ProtoMessage() {}
 
 func (x *WatchMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1175,7 @@ func (x *WatchMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchMetadataRequest.ProtoReflect.Descriptor instead.
 func (*WatchMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WatchMetadataRequest) GetTopics() []string {
@@ -1093,7 +1196,7 @@ type WatchMetadataResponse struct {
 
 func (x *WatchMetadataResponse) Reset() {
 	*x = WatchMetadataResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1208,7 @@ func (x *WatchMetadataResponse) String() string {
 func (*WatchMetadataResponse) ProtoMessage() {}
 
 func (x *WatchMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1221,7 @@ func (x *WatchMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchMetadataResponse.ProtoReflect.Descriptor instead.
 func (*WatchMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WatchMetadataResponse) GetMetadata() *Metadata {
@@ -1147,7 +1250,7 @@ type Metadata struct {
 
 func (x *Metadata) Reset() {
 	*x = Metadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1262,7 @@ func (x *Metadata) String() string {
 func (*Metadata) ProtoMessage() {}
 
 func (x *Metadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1275,7 @@ func (x *Metadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metadata.ProtoReflect.Descriptor instead.
 func (*Metadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Metadata) GetClusterId() string {
@@ -1229,7 +1332,7 @@ type TopicMetadata struct {
 
 func (x *TopicMetadata) Reset() {
 	*x = TopicMetadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1344,7 @@ func (x *TopicMetadata) String() string {
 func (*TopicMetadata) ProtoMessage() {}
 
 func (x *TopicMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1357,7 @@ func (x *TopicMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicMetadata.ProtoReflect.Descriptor instead.
 func (*TopicMetadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TopicMetadata) GetName() string {
@@ -1315,7 +1418,7 @@ type PartitionMetadata struct {
 
 func (x *PartitionMetadata) Reset() {
 	*x = PartitionMetadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1430,7 @@ func (x *PartitionMetadata) String() string {
 func (*PartitionMetadata) ProtoMessage() {}
 
 func (x *PartitionMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1443,7 @@ func (x *PartitionMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionMetadata.ProtoReflect.Descriptor instead.
 func (*PartitionMetadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PartitionMetadata) GetPartition() int32 {
@@ -1394,7 +1497,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1509,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1522,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{19}
 }
 
 // Response for `GetHealth`.
@@ -1437,7 +1540,7 @@ type GetHealthResponse struct {
 
 func (x *GetHealthResponse) Reset() {
 	*x = GetHealthResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1552,7 @@ func (x *GetHealthResponse) String() string {
 func (*GetHealthResponse) ProtoMessage() {}
 
 func (x *GetHealthResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1565,7 @@ func (x *GetHealthResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthResponse.ProtoReflect.Descriptor instead.
 func (*GetHealthResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetHealthResponse) GetHealthy() bool {
@@ -1508,7 +1611,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1623,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1636,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Finding) GetSeverity() Severity {
@@ -1587,7 +1690,7 @@ type GetQuorumRequest struct {
 
 func (x *GetQuorumRequest) Reset() {
 	*x = GetQuorumRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1702,7 @@ func (x *GetQuorumRequest) String() string {
 func (*GetQuorumRequest) ProtoMessage() {}
 
 func (x *GetQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1715,7 @@ func (x *GetQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuorumRequest.ProtoReflect.Descriptor instead.
 func (*GetQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{22}
 }
 
 // Response for `GetQuorum`.
@@ -1642,7 +1745,7 @@ type GetQuorumResponse struct {
 
 func (x *GetQuorumResponse) Reset() {
 	*x = GetQuorumResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1757,7 @@ func (x *GetQuorumResponse) String() string {
 func (*GetQuorumResponse) ProtoMessage() {}
 
 func (x *GetQuorumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1770,7 @@ func (x *GetQuorumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuorumResponse.ProtoReflect.Descriptor instead.
 func (*GetQuorumResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetQuorumResponse) GetLeader() int32 {
@@ -1742,7 +1845,7 @@ type VoterProgress struct {
 
 func (x *VoterProgress) Reset() {
 	*x = VoterProgress{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1857,7 @@ func (x *VoterProgress) String() string {
 func (*VoterProgress) ProtoMessage() {}
 
 func (x *VoterProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1870,7 @@ func (x *VoterProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoterProgress.ProtoReflect.Descriptor instead.
 func (*VoterProgress) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *VoterProgress) GetBrokerId() int32 {
@@ -1802,7 +1905,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1814,7 +1917,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1827,7 +1930,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Plan) GetMoves() []*PartitionMove {
@@ -1859,7 +1962,7 @@ type PartitionMove struct {
 
 func (x *PartitionMove) Reset() {
 	*x = PartitionMove{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +1974,7 @@ func (x *PartitionMove) String() string {
 func (*PartitionMove) ProtoMessage() {}
 
 func (x *PartitionMove) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +1987,7 @@ func (x *PartitionMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionMove.ProtoReflect.Descriptor instead.
 func (*PartitionMove) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{24}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PartitionMove) GetTopic() string {
@@ -1942,7 +2045,7 @@ type DrainBrokerRequest struct {
 
 func (x *DrainBrokerRequest) Reset() {
 	*x = DrainBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2057,7 @@ func (x *DrainBrokerRequest) String() string {
 func (*DrainBrokerRequest) ProtoMessage() {}
 
 func (x *DrainBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2070,7 @@ func (x *DrainBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DrainBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{25}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DrainBrokerRequest) GetBrokerId() int32 {
@@ -1995,7 +2098,7 @@ type DrainBrokerResponse struct {
 
 func (x *DrainBrokerResponse) Reset() {
 	*x = DrainBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2110,7 @@ func (x *DrainBrokerResponse) String() string {
 func (*DrainBrokerResponse) ProtoMessage() {}
 
 func (x *DrainBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2123,7 @@ func (x *DrainBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DrainBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{26}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DrainBrokerResponse) GetPlan() *Plan {
@@ -2043,7 +2146,7 @@ type UndrainBrokerRequest struct {
 
 func (x *UndrainBrokerRequest) Reset() {
 	*x = UndrainBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2158,7 @@ func (x *UndrainBrokerRequest) String() string {
 func (*UndrainBrokerRequest) ProtoMessage() {}
 
 func (x *UndrainBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2171,7 @@ func (x *UndrainBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainBrokerRequest.ProtoReflect.Descriptor instead.
 func (*UndrainBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{27}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UndrainBrokerRequest) GetBrokerId() int32 {
@@ -2096,7 +2199,7 @@ type UndrainBrokerResponse struct {
 
 func (x *UndrainBrokerResponse) Reset() {
 	*x = UndrainBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2211,7 @@ func (x *UndrainBrokerResponse) String() string {
 func (*UndrainBrokerResponse) ProtoMessage() {}
 
 func (x *UndrainBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2224,7 @@ func (x *UndrainBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainBrokerResponse.ProtoReflect.Descriptor instead.
 func (*UndrainBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{28}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UndrainBrokerResponse) GetPlan() *Plan {
@@ -2144,7 +2247,7 @@ type DecommissionBrokerRequest struct {
 
 func (x *DecommissionBrokerRequest) Reset() {
 	*x = DecommissionBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2259,7 @@ func (x *DecommissionBrokerRequest) String() string {
 func (*DecommissionBrokerRequest) ProtoMessage() {}
 
 func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2272,7 @@ func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{29}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DecommissionBrokerRequest) GetBrokerId() int32 {
@@ -2197,7 +2300,7 @@ type DecommissionBrokerResponse struct {
 
 func (x *DecommissionBrokerResponse) Reset() {
 	*x = DecommissionBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2312,7 @@ func (x *DecommissionBrokerResponse) String() string {
 func (*DecommissionBrokerResponse) ProtoMessage() {}
 
 func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2325,7 @@ func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{30}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DecommissionBrokerResponse) GetPlan() *Plan {
@@ -2251,7 +2354,7 @@ type ReplaceBrokerRequest struct {
 
 func (x *ReplaceBrokerRequest) Reset() {
 	*x = ReplaceBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2263,7 +2366,7 @@ func (x *ReplaceBrokerRequest) String() string {
 func (*ReplaceBrokerRequest) ProtoMessage() {}
 
 func (x *ReplaceBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2276,7 +2379,7 @@ func (x *ReplaceBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceBrokerRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{31}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplaceBrokerRequest) GetBrokerId() int32 {
@@ -2321,7 +2424,7 @@ type ReplaceBrokerResponse struct {
 
 func (x *ReplaceBrokerResponse) Reset() {
 	*x = ReplaceBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2436,7 @@ func (x *ReplaceBrokerResponse) String() string {
 func (*ReplaceBrokerResponse) ProtoMessage() {}
 
 func (x *ReplaceBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2449,7 @@ func (x *ReplaceBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceBrokerResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{32}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplaceBrokerResponse) GetPlan() *Plan {
@@ -2374,7 +2477,7 @@ type RebalancePartitionsRequest struct {
 
 func (x *RebalancePartitionsRequest) Reset() {
 	*x = RebalancePartitionsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2386,7 +2489,7 @@ func (x *RebalancePartitionsRequest) String() string {
 func (*RebalancePartitionsRequest) ProtoMessage() {}
 
 func (x *RebalancePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,7 +2502,7 @@ func (x *RebalancePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalancePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*RebalancePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{33}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RebalancePartitionsRequest) GetValidateOnly() bool {
@@ -2422,7 +2525,7 @@ type RebalancePartitionsResponse struct {
 
 func (x *RebalancePartitionsResponse) Reset() {
 	*x = RebalancePartitionsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2434,7 +2537,7 @@ func (x *RebalancePartitionsResponse) String() string {
 func (*RebalancePartitionsResponse) ProtoMessage() {}
 
 func (x *RebalancePartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2447,7 +2550,7 @@ func (x *RebalancePartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalancePartitionsResponse.ProtoReflect.Descriptor instead.
 func (*RebalancePartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{34}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RebalancePartitionsResponse) GetPlan() *Plan {
@@ -2481,7 +2584,7 @@ type PlanCost struct {
 
 func (x *PlanCost) Reset() {
 	*x = PlanCost{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2596,7 @@ func (x *PlanCost) String() string {
 func (*PlanCost) ProtoMessage() {}
 
 func (x *PlanCost) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2609,7 @@ func (x *PlanCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanCost.ProtoReflect.Descriptor instead.
 func (*PlanCost) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PlanCost) GetBytesToCopy() int64 {
@@ -2551,7 +2654,7 @@ type BrokerLoadChange struct {
 
 func (x *BrokerLoadChange) Reset() {
 	*x = BrokerLoadChange{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2666,7 @@ func (x *BrokerLoadChange) String() string {
 func (*BrokerLoadChange) ProtoMessage() {}
 
 func (x *BrokerLoadChange) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2679,7 @@ func (x *BrokerLoadChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerLoadChange.ProtoReflect.Descriptor instead.
 func (*BrokerLoadChange) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BrokerLoadChange) GetBrokerId() int32 {
@@ -2639,7 +2742,7 @@ type MovePartitionRequest struct {
 
 func (x *MovePartitionRequest) Reset() {
 	*x = MovePartitionRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2651,7 +2754,7 @@ func (x *MovePartitionRequest) String() string {
 func (*MovePartitionRequest) ProtoMessage() {}
 
 func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2664,7 +2767,7 @@ func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionRequest.ProtoReflect.Descriptor instead.
 func (*MovePartitionRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MovePartitionRequest) GetTopic() string {
@@ -2706,7 +2809,7 @@ type MovePartitionResponse struct {
 
 func (x *MovePartitionResponse) Reset() {
 	*x = MovePartitionResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +2821,7 @@ func (x *MovePartitionResponse) String() string {
 func (*MovePartitionResponse) ProtoMessage() {}
 
 func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +2834,7 @@ func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionResponse.ProtoReflect.Descriptor instead.
 func (*MovePartitionResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MovePartitionResponse) GetPlan() *Plan {
@@ -2760,7 +2863,7 @@ type ElectLeaderRequest struct {
 
 func (x *ElectLeaderRequest) Reset() {
 	*x = ElectLeaderRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2875,7 @@ func (x *ElectLeaderRequest) String() string {
 func (*ElectLeaderRequest) ProtoMessage() {}
 
 func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2888,7 @@ func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderRequest.ProtoReflect.Descriptor instead.
 func (*ElectLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ElectLeaderRequest) GetTopic() string {
@@ -2834,7 +2937,7 @@ type ElectLeaderResponse struct {
 
 func (x *ElectLeaderResponse) Reset() {
 	*x = ElectLeaderResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2846,7 +2949,7 @@ func (x *ElectLeaderResponse) String() string {
 func (*ElectLeaderResponse) ProtoMessage() {}
 
 func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2859,7 +2962,7 @@ func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderResponse.ProtoReflect.Descriptor instead.
 func (*ElectLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ElectLeaderResponse) GetPlan() *Plan {
@@ -2880,7 +2983,7 @@ type ResumeCleanupRequest struct {
 
 func (x *ResumeCleanupRequest) Reset() {
 	*x = ResumeCleanupRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2892,7 +2995,7 @@ func (x *ResumeCleanupRequest) String() string {
 func (*ResumeCleanupRequest) ProtoMessage() {}
 
 func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2905,7 +3008,7 @@ func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ResumeCleanupRequest) GetValidateOnly() bool {
@@ -2926,7 +3029,7 @@ type ResumeCleanupResponse struct {
 
 func (x *ResumeCleanupResponse) Reset() {
 	*x = ResumeCleanupResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +3041,7 @@ func (x *ResumeCleanupResponse) String() string {
 func (*ResumeCleanupResponse) ProtoMessage() {}
 
 func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +3054,7 @@ func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupResponse.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ResumeCleanupResponse) GetWasPaused() bool {
@@ -2984,7 +3087,7 @@ type ClearFindingsRequest struct {
 
 func (x *ClearFindingsRequest) Reset() {
 	*x = ClearFindingsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2996,7 +3099,7 @@ func (x *ClearFindingsRequest) String() string {
 func (*ClearFindingsRequest) ProtoMessage() {}
 
 func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3009,7 +3112,7 @@ func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearFindingsRequest.ProtoReflect.Descriptor instead.
 func (*ClearFindingsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ClearFindingsRequest) GetRevision() int64 {
@@ -3066,7 +3169,7 @@ type ClearFindingsResponse struct {
 
 func (x *ClearFindingsResponse) Reset() {
 	*x = ClearFindingsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3181,7 @@ func (x *ClearFindingsResponse) String() string {
 func (*ClearFindingsResponse) ProtoMessage() {}
 
 func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3194,7 @@ func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearFindingsResponse.ProtoReflect.Descriptor instead.
 func (*ClearFindingsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ClearFindingsResponse) GetFindings() []*RecordedFinding {
@@ -3157,7 +3260,7 @@ type RecordedFinding struct {
 
 func (x *RecordedFinding) Reset() {
 	*x = RecordedFinding{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3169,7 +3272,7 @@ func (x *RecordedFinding) String() string {
 func (*RecordedFinding) ProtoMessage() {}
 
 func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3182,7 +3285,7 @@ func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedFinding.ProtoReflect.Descriptor instead.
 func (*RecordedFinding) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RecordedFinding) GetReason() string {
@@ -3262,7 +3365,7 @@ type UpgradeClusterRequest struct {
 
 func (x *UpgradeClusterRequest) Reset() {
 	*x = UpgradeClusterRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3377,7 @@ func (x *UpgradeClusterRequest) String() string {
 func (*UpgradeClusterRequest) ProtoMessage() {}
 
 func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3390,7 @@ func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *UpgradeClusterRequest) GetFeatureLevel() int32 {
@@ -3315,7 +3418,7 @@ type UpgradeClusterResponse struct {
 
 func (x *UpgradeClusterResponse) Reset() {
 	*x = UpgradeClusterResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3430,7 @@ func (x *UpgradeClusterResponse) String() string {
 func (*UpgradeClusterResponse) ProtoMessage() {}
 
 func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3443,7 @@ func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterResponse.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UpgradeClusterResponse) GetPlan() *UpgradePlan {
@@ -3367,7 +3470,7 @@ type UpgradePlan struct {
 
 func (x *UpgradePlan) Reset() {
 	*x = UpgradePlan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3379,7 +3482,7 @@ func (x *UpgradePlan) String() string {
 func (*UpgradePlan) ProtoMessage() {}
 
 func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3392,7 +3495,7 @@ func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradePlan.ProtoReflect.Descriptor instead.
 func (*UpgradePlan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UpgradePlan) GetCurrentLevel() int32 {
@@ -3440,7 +3543,7 @@ type OutdatedBroker struct {
 
 func (x *OutdatedBroker) Reset() {
 	*x = OutdatedBroker{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3555,7 @@ func (x *OutdatedBroker) String() string {
 func (*OutdatedBroker) ProtoMessage() {}
 
 func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3568,7 @@ func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutdatedBroker.ProtoReflect.Descriptor instead.
 func (*OutdatedBroker) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *OutdatedBroker) GetBrokerId() int32 {
@@ -3507,7 +3610,7 @@ type GetOverviewRequest struct {
 
 func (x *GetOverviewRequest) Reset() {
 	*x = GetOverviewRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3622,7 @@ func (x *GetOverviewRequest) String() string {
 func (*GetOverviewRequest) ProtoMessage() {}
 
 func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3635,7 @@ func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewRequest.ProtoReflect.Descriptor instead.
 func (*GetOverviewRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetOverviewRequest) GetSamplesMax() int32 {
@@ -3561,7 +3664,7 @@ type GetOverviewResponse struct {
 
 func (x *GetOverviewResponse) Reset() {
 	*x = GetOverviewResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3573,7 +3676,7 @@ func (x *GetOverviewResponse) String() string {
 func (*GetOverviewResponse) ProtoMessage() {}
 
 func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[51]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3586,7 +3689,7 @@ func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewResponse.ProtoReflect.Descriptor instead.
 func (*GetOverviewResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{51}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetOverviewResponse) GetSummary() string {
@@ -3643,7 +3746,7 @@ type BrokerActivity struct {
 
 func (x *BrokerActivity) Reset() {
 	*x = BrokerActivity{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[52]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3655,7 +3758,7 @@ func (x *BrokerActivity) String() string {
 func (*BrokerActivity) ProtoMessage() {}
 
 func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[52]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3668,7 +3771,7 @@ func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerActivity.ProtoReflect.Descriptor instead.
 func (*BrokerActivity) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{52}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BrokerActivity) GetBrokerId() int32 {
@@ -3725,7 +3828,7 @@ type TrafficSample struct {
 
 func (x *TrafficSample) Reset() {
 	*x = TrafficSample{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[53]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3737,7 +3840,7 @@ func (x *TrafficSample) String() string {
 func (*TrafficSample) ProtoMessage() {}
 
 func (x *TrafficSample) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[53]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3750,7 +3853,7 @@ func (x *TrafficSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrafficSample.ProtoReflect.Descriptor instead.
 func (*TrafficSample) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{53}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TrafficSample) GetEndTimeMs() int64 {
@@ -3851,7 +3954,14 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12*\n" +
 	"\x0eresolved_value\x18\x04 \x01(\tH\x00R\rresolvedValue\x88\x01\x01B\x11\n" +
-	"\x0f_resolved_value\"@\n" +
+	"\x0f_resolved_value\"9\n" +
+	"\x18FindNearestBrokerRequest\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\"c\n" +
+	"\x19FindNearestBrokerResponse\x12'\n" +
+	"\x0fnearest_address\x18\x01 \x01(\tR\x0enearestAddress\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x02 \x01(\tR\tclusterId\"@\n" +
 	"\x12GetMetadataRequest\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x12\n" +
 	"\x04rack\x18\x02 \x01(\tR\x04rack\"\xb3\x01\n" +
@@ -4076,11 +4186,12 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
 	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
-	"\x11SEVERITY_CRITICAL\x10\x032\xd7\f\n" +
+	"\x11SEVERITY_CRITICAL\x10\x032\xbd\r\n" +
 	"\x0eClusterService\x12O\n" +
 	"\n" +
 	"GetCluster\x12\x1f.headwater.v1.GetClusterRequest\x1a .headwater.v1.GetClusterResponse\x12R\n" +
 	"\vListBrokers\x12 .headwater.v1.ListBrokersRequest\x1a!.headwater.v1.ListBrokersResponse\x12d\n" +
+	"\x11FindNearestBroker\x12&.headwater.v1.FindNearestBrokerRequest\x1a'.headwater.v1.FindNearestBrokerResponse\x12d\n" +
 	"\x11GetBrokerSettings\x12&.headwater.v1.GetBrokerSettingsRequest\x1a'.headwater.v1.GetBrokerSettingsResponse\x12R\n" +
 	"\vGetMetadata\x12 .headwater.v1.GetMetadataRequest\x1a!.headwater.v1.GetMetadataResponse\x12Z\n" +
 	"\rWatchMetadata\x12\".headwater.v1.WatchMetadataRequest\x1a#.headwater.v1.WatchMetadataResponse0\x01\x12L\n" +
@@ -4111,7 +4222,7 @@ func file_headwater_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(BrokerState)(0),                    // 0: headwater.v1.BrokerState
 	(BrokerDuty)(0),                     // 1: headwater.v1.BrokerDuty
@@ -4125,52 +4236,54 @@ var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(*GetBrokerSettingsRequest)(nil),    // 9: headwater.v1.GetBrokerSettingsRequest
 	(*GetBrokerSettingsResponse)(nil),   // 10: headwater.v1.GetBrokerSettingsResponse
 	(*BrokerSetting)(nil),               // 11: headwater.v1.BrokerSetting
-	(*GetMetadataRequest)(nil),          // 12: headwater.v1.GetMetadataRequest
-	(*GetMetadataResponse)(nil),         // 13: headwater.v1.GetMetadataResponse
-	(*NearestReplica)(nil),              // 14: headwater.v1.NearestReplica
-	(*WatchMetadataRequest)(nil),        // 15: headwater.v1.WatchMetadataRequest
-	(*WatchMetadataResponse)(nil),       // 16: headwater.v1.WatchMetadataResponse
-	(*Metadata)(nil),                    // 17: headwater.v1.Metadata
-	(*TopicMetadata)(nil),               // 18: headwater.v1.TopicMetadata
-	(*PartitionMetadata)(nil),           // 19: headwater.v1.PartitionMetadata
-	(*GetHealthRequest)(nil),            // 20: headwater.v1.GetHealthRequest
-	(*GetHealthResponse)(nil),           // 21: headwater.v1.GetHealthResponse
-	(*Finding)(nil),                     // 22: headwater.v1.Finding
-	(*GetQuorumRequest)(nil),            // 23: headwater.v1.GetQuorumRequest
-	(*GetQuorumResponse)(nil),           // 24: headwater.v1.GetQuorumResponse
-	(*VoterProgress)(nil),               // 25: headwater.v1.VoterProgress
-	(*Plan)(nil),                        // 26: headwater.v1.Plan
-	(*PartitionMove)(nil),               // 27: headwater.v1.PartitionMove
-	(*DrainBrokerRequest)(nil),          // 28: headwater.v1.DrainBrokerRequest
-	(*DrainBrokerResponse)(nil),         // 29: headwater.v1.DrainBrokerResponse
-	(*UndrainBrokerRequest)(nil),        // 30: headwater.v1.UndrainBrokerRequest
-	(*UndrainBrokerResponse)(nil),       // 31: headwater.v1.UndrainBrokerResponse
-	(*DecommissionBrokerRequest)(nil),   // 32: headwater.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),  // 33: headwater.v1.DecommissionBrokerResponse
-	(*ReplaceBrokerRequest)(nil),        // 34: headwater.v1.ReplaceBrokerRequest
-	(*ReplaceBrokerResponse)(nil),       // 35: headwater.v1.ReplaceBrokerResponse
-	(*RebalancePartitionsRequest)(nil),  // 36: headwater.v1.RebalancePartitionsRequest
-	(*RebalancePartitionsResponse)(nil), // 37: headwater.v1.RebalancePartitionsResponse
-	(*PlanCost)(nil),                    // 38: headwater.v1.PlanCost
-	(*BrokerLoadChange)(nil),            // 39: headwater.v1.BrokerLoadChange
-	(*MovePartitionRequest)(nil),        // 40: headwater.v1.MovePartitionRequest
-	(*MovePartitionResponse)(nil),       // 41: headwater.v1.MovePartitionResponse
-	(*ElectLeaderRequest)(nil),          // 42: headwater.v1.ElectLeaderRequest
-	(*ElectLeaderResponse)(nil),         // 43: headwater.v1.ElectLeaderResponse
-	(*ResumeCleanupRequest)(nil),        // 44: headwater.v1.ResumeCleanupRequest
-	(*ResumeCleanupResponse)(nil),       // 45: headwater.v1.ResumeCleanupResponse
-	(*ClearFindingsRequest)(nil),        // 46: headwater.v1.ClearFindingsRequest
-	(*ClearFindingsResponse)(nil),       // 47: headwater.v1.ClearFindingsResponse
-	(*RecordedFinding)(nil),             // 48: headwater.v1.RecordedFinding
-	(*UpgradeClusterRequest)(nil),       // 49: headwater.v1.UpgradeClusterRequest
-	(*UpgradeClusterResponse)(nil),      // 50: headwater.v1.UpgradeClusterResponse
-	(*UpgradePlan)(nil),                 // 51: headwater.v1.UpgradePlan
-	(*OutdatedBroker)(nil),              // 52: headwater.v1.OutdatedBroker
-	(*GetOverviewRequest)(nil),          // 53: headwater.v1.GetOverviewRequest
-	(*GetOverviewResponse)(nil),         // 54: headwater.v1.GetOverviewResponse
-	(*BrokerActivity)(nil),              // 55: headwater.v1.BrokerActivity
-	(*TrafficSample)(nil),               // 56: headwater.v1.TrafficSample
-	(*UnansweredBroker)(nil),            // 57: headwater.v1.UnansweredBroker
+	(*FindNearestBrokerRequest)(nil),    // 12: headwater.v1.FindNearestBrokerRequest
+	(*FindNearestBrokerResponse)(nil),   // 13: headwater.v1.FindNearestBrokerResponse
+	(*GetMetadataRequest)(nil),          // 14: headwater.v1.GetMetadataRequest
+	(*GetMetadataResponse)(nil),         // 15: headwater.v1.GetMetadataResponse
+	(*NearestReplica)(nil),              // 16: headwater.v1.NearestReplica
+	(*WatchMetadataRequest)(nil),        // 17: headwater.v1.WatchMetadataRequest
+	(*WatchMetadataResponse)(nil),       // 18: headwater.v1.WatchMetadataResponse
+	(*Metadata)(nil),                    // 19: headwater.v1.Metadata
+	(*TopicMetadata)(nil),               // 20: headwater.v1.TopicMetadata
+	(*PartitionMetadata)(nil),           // 21: headwater.v1.PartitionMetadata
+	(*GetHealthRequest)(nil),            // 22: headwater.v1.GetHealthRequest
+	(*GetHealthResponse)(nil),           // 23: headwater.v1.GetHealthResponse
+	(*Finding)(nil),                     // 24: headwater.v1.Finding
+	(*GetQuorumRequest)(nil),            // 25: headwater.v1.GetQuorumRequest
+	(*GetQuorumResponse)(nil),           // 26: headwater.v1.GetQuorumResponse
+	(*VoterProgress)(nil),               // 27: headwater.v1.VoterProgress
+	(*Plan)(nil),                        // 28: headwater.v1.Plan
+	(*PartitionMove)(nil),               // 29: headwater.v1.PartitionMove
+	(*DrainBrokerRequest)(nil),          // 30: headwater.v1.DrainBrokerRequest
+	(*DrainBrokerResponse)(nil),         // 31: headwater.v1.DrainBrokerResponse
+	(*UndrainBrokerRequest)(nil),        // 32: headwater.v1.UndrainBrokerRequest
+	(*UndrainBrokerResponse)(nil),       // 33: headwater.v1.UndrainBrokerResponse
+	(*DecommissionBrokerRequest)(nil),   // 34: headwater.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),  // 35: headwater.v1.DecommissionBrokerResponse
+	(*ReplaceBrokerRequest)(nil),        // 36: headwater.v1.ReplaceBrokerRequest
+	(*ReplaceBrokerResponse)(nil),       // 37: headwater.v1.ReplaceBrokerResponse
+	(*RebalancePartitionsRequest)(nil),  // 38: headwater.v1.RebalancePartitionsRequest
+	(*RebalancePartitionsResponse)(nil), // 39: headwater.v1.RebalancePartitionsResponse
+	(*PlanCost)(nil),                    // 40: headwater.v1.PlanCost
+	(*BrokerLoadChange)(nil),            // 41: headwater.v1.BrokerLoadChange
+	(*MovePartitionRequest)(nil),        // 42: headwater.v1.MovePartitionRequest
+	(*MovePartitionResponse)(nil),       // 43: headwater.v1.MovePartitionResponse
+	(*ElectLeaderRequest)(nil),          // 44: headwater.v1.ElectLeaderRequest
+	(*ElectLeaderResponse)(nil),         // 45: headwater.v1.ElectLeaderResponse
+	(*ResumeCleanupRequest)(nil),        // 46: headwater.v1.ResumeCleanupRequest
+	(*ResumeCleanupResponse)(nil),       // 47: headwater.v1.ResumeCleanupResponse
+	(*ClearFindingsRequest)(nil),        // 48: headwater.v1.ClearFindingsRequest
+	(*ClearFindingsResponse)(nil),       // 49: headwater.v1.ClearFindingsResponse
+	(*RecordedFinding)(nil),             // 50: headwater.v1.RecordedFinding
+	(*UpgradeClusterRequest)(nil),       // 51: headwater.v1.UpgradeClusterRequest
+	(*UpgradeClusterResponse)(nil),      // 52: headwater.v1.UpgradeClusterResponse
+	(*UpgradePlan)(nil),                 // 53: headwater.v1.UpgradePlan
+	(*OutdatedBroker)(nil),              // 54: headwater.v1.OutdatedBroker
+	(*GetOverviewRequest)(nil),          // 55: headwater.v1.GetOverviewRequest
+	(*GetOverviewResponse)(nil),         // 56: headwater.v1.GetOverviewResponse
+	(*BrokerActivity)(nil),              // 57: headwater.v1.BrokerActivity
+	(*TrafficSample)(nil),               // 58: headwater.v1.TrafficSample
+	(*UnansweredBroker)(nil),            // 59: headwater.v1.UnansweredBroker
 }
 var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	8,  // 0: headwater.v1.ListBrokersResponse.brokers:type_name -> headwater.v1.Broker
@@ -4178,73 +4291,75 @@ var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 2: headwater.v1.Broker.state:type_name -> headwater.v1.BrokerState
 	1,  // 3: headwater.v1.Broker.duty:type_name -> headwater.v1.BrokerDuty
 	11, // 4: headwater.v1.GetBrokerSettingsResponse.settings:type_name -> headwater.v1.BrokerSetting
-	57, // 5: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	17, // 6: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
-	14, // 7: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
-	17, // 8: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
+	59, // 5: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	19, // 6: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
+	16, // 7: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
+	19, // 8: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
 	8,  // 9: headwater.v1.Metadata.brokers:type_name -> headwater.v1.Broker
-	18, // 10: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
-	19, // 11: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
-	22, // 12: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
-	57, // 13: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	20, // 10: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
+	21, // 11: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
+	24, // 12: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
+	59, // 13: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	2,  // 14: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
-	25, // 15: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
-	57, // 16: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	27, // 17: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
-	26, // 18: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
-	26, // 19: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
-	26, // 20: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
-	26, // 21: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
-	26, // 22: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
-	38, // 23: headwater.v1.RebalancePartitionsResponse.cost:type_name -> headwater.v1.PlanCost
-	39, // 24: headwater.v1.PlanCost.brokers:type_name -> headwater.v1.BrokerLoadChange
-	26, // 25: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
-	26, // 26: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
-	48, // 27: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
-	51, // 28: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
-	52, // 29: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
+	27, // 15: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
+	59, // 16: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	29, // 17: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
+	28, // 18: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
+	28, // 19: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
+	28, // 20: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
+	28, // 21: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
+	28, // 22: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
+	40, // 23: headwater.v1.RebalancePartitionsResponse.cost:type_name -> headwater.v1.PlanCost
+	41, // 24: headwater.v1.PlanCost.brokers:type_name -> headwater.v1.BrokerLoadChange
+	28, // 25: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
+	28, // 26: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
+	50, // 27: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
+	53, // 28: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
+	54, // 29: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
 	2,  // 30: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
-	21, // 31: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
-	55, // 32: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
-	56, // 33: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
+	23, // 31: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
+	57, // 32: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
+	58, // 33: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
 	3,  // 34: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
 	5,  // 35: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
-	9,  // 36: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
-	12, // 37: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
-	15, // 38: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
-	20, // 39: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
-	53, // 40: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
-	23, // 41: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
-	28, // 42: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
-	30, // 43: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
-	32, // 44: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
-	34, // 45: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
-	36, // 46: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
-	40, // 47: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
-	42, // 48: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
-	49, // 49: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
-	44, // 50: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
-	46, // 51: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
-	4,  // 52: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
-	6,  // 53: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
-	10, // 54: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
-	13, // 55: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
-	16, // 56: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
-	21, // 57: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
-	54, // 58: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
-	24, // 59: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
-	29, // 60: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
-	31, // 61: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
-	33, // 62: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
-	35, // 63: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
-	37, // 64: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
-	41, // 65: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
-	43, // 66: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
-	50, // 67: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
-	45, // 68: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
-	47, // 69: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
-	52, // [52:70] is the sub-list for method output_type
-	34, // [34:52] is the sub-list for method input_type
+	12, // 36: headwater.v1.ClusterService.FindNearestBroker:input_type -> headwater.v1.FindNearestBrokerRequest
+	9,  // 37: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
+	14, // 38: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
+	17, // 39: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
+	22, // 40: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
+	55, // 41: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
+	25, // 42: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
+	30, // 43: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
+	32, // 44: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
+	34, // 45: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
+	36, // 46: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
+	38, // 47: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
+	42, // 48: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
+	44, // 49: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
+	51, // 50: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
+	46, // 51: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
+	48, // 52: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
+	4,  // 53: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
+	6,  // 54: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
+	13, // 55: headwater.v1.ClusterService.FindNearestBroker:output_type -> headwater.v1.FindNearestBrokerResponse
+	10, // 56: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
+	15, // 57: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
+	18, // 58: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
+	23, // 59: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
+	56, // 60: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
+	26, // 61: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
+	31, // 62: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
+	33, // 63: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
+	35, // 64: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
+	37, // 65: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
+	39, // 66: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
+	43, // 67: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
+	45, // 68: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
+	52, // 69: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
+	47, // 70: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
+	49, // 71: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
+	53, // [53:72] is the sub-list for method output_type
+	34, // [34:53] is the sub-list for method input_type
 	34, // [34:34] is the sub-list for extension type_name
 	34, // [34:34] is the sub-list for extension extendee
 	0,  // [0:34] is the sub-list for field type_name
@@ -4259,16 +4374,16 @@ func file_headwater_v1_cluster_service_proto_init() {
 	file_headwater_v1_cluster_service_proto_msgTypes[1].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[5].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[8].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[21].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[22].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[45].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[23].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[24].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[47].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_cluster_service_proto_rawDesc), len(file_headwater_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   54,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,6 +21,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	ClusterService_GetCluster_FullMethodName          = "/headwater.v1.ClusterService/GetCluster"
 	ClusterService_ListBrokers_FullMethodName         = "/headwater.v1.ClusterService/ListBrokers"
+	ClusterService_FindNearestBroker_FullMethodName   = "/headwater.v1.ClusterService/FindNearestBroker"
 	ClusterService_GetBrokerSettings_FullMethodName   = "/headwater.v1.ClusterService/GetBrokerSettings"
 	ClusterService_GetMetadata_FullMethodName         = "/headwater.v1.ClusterService/GetMetadata"
 	ClusterService_WatchMetadata_FullMethodName       = "/headwater.v1.ClusterService/WatchMetadata"
@@ -52,6 +53,9 @@ type ClusterServiceClient interface {
 	GetCluster(ctx context.Context, in *GetClusterRequest, opts ...grpc.CallOption) (*GetClusterResponse, error)
 	// Lists the brokers of the cluster.
 	ListBrokers(ctx context.Context, in *ListBrokersRequest, opts ...grpc.CallOption) (*ListBrokersResponse, error)
+	// Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+	// client that calls only one broker can switch to it, and so avoid traffic between racks.
+	FindNearestBroker(ctx context.Context, in *FindNearestBrokerRequest, opts ...grpc.CallOption) (*FindNearestBrokerResponse, error)
 	// Returns the settings with which a broker runs. Credentials in URLs are masked.
 	GetBrokerSettings(ctx context.Context, in *GetBrokerSettingsRequest, opts ...grpc.CallOption) (*GetBrokerSettingsResponse, error)
 	// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
@@ -118,6 +122,16 @@ func (c *clusterServiceClient) ListBrokers(ctx context.Context, in *ListBrokersR
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListBrokersResponse)
 	err := c.cc.Invoke(ctx, ClusterService_ListBrokers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *clusterServiceClient) FindNearestBroker(ctx context.Context, in *FindNearestBrokerRequest, opts ...grpc.CallOption) (*FindNearestBrokerResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FindNearestBrokerResponse)
+	err := c.cc.Invoke(ctx, ClusterService_FindNearestBroker_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -306,6 +320,9 @@ type ClusterServiceServer interface {
 	GetCluster(context.Context, *GetClusterRequest) (*GetClusterResponse, error)
 	// Lists the brokers of the cluster.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
+	// Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+	// client that calls only one broker can switch to it, and so avoid traffic between racks.
+	FindNearestBroker(context.Context, *FindNearestBrokerRequest) (*FindNearestBrokerResponse, error)
 	// Returns the settings with which a broker runs. Credentials in URLs are masked.
 	GetBrokerSettings(context.Context, *GetBrokerSettingsRequest) (*GetBrokerSettingsResponse, error)
 	// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
@@ -363,6 +380,9 @@ func (UnimplementedClusterServiceServer) GetCluster(context.Context, *GetCluster
 }
 func (UnimplementedClusterServiceServer) ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListBrokers not implemented")
+}
+func (UnimplementedClusterServiceServer) FindNearestBroker(context.Context, *FindNearestBrokerRequest) (*FindNearestBrokerResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FindNearestBroker not implemented")
 }
 func (UnimplementedClusterServiceServer) GetBrokerSettings(context.Context, *GetBrokerSettingsRequest) (*GetBrokerSettingsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetBrokerSettings not implemented")
@@ -465,6 +485,24 @@ func _ClusterService_ListBrokers_Handler(srv interface{}, ctx context.Context, d
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(ClusterServiceServer).ListBrokers(ctx, req.(*ListBrokersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _ClusterService_FindNearestBroker_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FindNearestBrokerRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).FindNearestBroker(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_FindNearestBroker_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).FindNearestBroker(ctx, req.(*FindNearestBrokerRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -764,6 +802,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListBrokers",
 			Handler:    _ClusterService_ListBrokers_Handler,
+		},
+		{
+			MethodName: "FindNearestBroker",
+			Handler:    _ClusterService_FindNearestBroker_Handler,
 		},
 		{
 			MethodName: "GetBrokerSettings",

@@ -80,6 +80,9 @@ func (Encoding) EnumDescriptor() ([]byte, []int) {
 }
 
 // Request for `Fetch`.
+//
+// With the header `headwater-rack`, a request that waits for records is served from a replica in
+// this broker's rack where possible. Its offsets may then lag slightly behind the leader's.
 type FetchRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The partitions to read. At least one is required.
@@ -2226,7 +2229,8 @@ type AssignedPartition struct {
 	// `ConsumePause` do not apply to the partition.
 	//
 	// On a call with the header `headwater-direct`, the field is set if this broker is not the
-	// leader. Read the partition from its leader with `Subscribe`.
+	// leader, or is in another rack than the header `headwater-rack` names. Read the partition with
+	// `Subscribe`.
 	//
 	// On a call without that header, the field is set only if the partition has no reachable leader.
 	// The broker sends `draining` once the leader is back. Open a new stream then.

@@ -114,6 +114,7 @@ class Session:
             return
         if now >= self._heartbeat_at:
             self._heartbeat()
+        self._transport.seek_rack()
         is_busy = any(it.has_prefetched for it in self.assigned.values())
         is_retry_due = now >= self._unavailable_since + (_REOPEN_BUSY_DELAY if is_busy else _REOPEN_IDLE_DELAY)
         if is_retry_due or self._transport.has_moved_from(self._stream):

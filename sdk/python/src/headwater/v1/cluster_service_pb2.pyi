@@ -147,6 +147,20 @@ class BrokerSetting(_message.Message):
     resolved_value: str
     def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ..., source: _Optional[str] = ..., resolved_value: _Optional[str] = ...) -> None: ...
 
+class FindNearestBrokerRequest(_message.Message):
+    __slots__ = ("cluster_id",)
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    def __init__(self, cluster_id: _Optional[str] = ...) -> None: ...
+
+class FindNearestBrokerResponse(_message.Message):
+    __slots__ = ("nearest_address", "cluster_id")
+    NEAREST_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    nearest_address: str
+    cluster_id: str
+    def __init__(self, nearest_address: _Optional[str] = ..., cluster_id: _Optional[str] = ...) -> None: ...
+
 class GetMetadataRequest(_message.Message):
     __slots__ = ("topics", "rack")
     TOPICS_FIELD_NUMBER: _ClassVar[int]

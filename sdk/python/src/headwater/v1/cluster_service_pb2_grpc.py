@@ -48,6 +48,11 @@ class ClusterServiceStub(object):
                 request_serializer=headwater_dot_v1_dot_cluster__service__pb2.ListBrokersRequest.SerializeToString,
                 response_deserializer=headwater_dot_v1_dot_cluster__service__pb2.ListBrokersResponse.FromString,
                 _registered_method=True)
+        self.FindNearestBroker = channel.unary_unary(
+                '/headwater.v1.ClusterService/FindNearestBroker',
+                request_serializer=headwater_dot_v1_dot_cluster__service__pb2.FindNearestBrokerRequest.SerializeToString,
+                response_deserializer=headwater_dot_v1_dot_cluster__service__pb2.FindNearestBrokerResponse.FromString,
+                _registered_method=True)
         self.GetBrokerSettings = channel.unary_unary(
                 '/headwater.v1.ClusterService/GetBrokerSettings',
                 request_serializer=headwater_dot_v1_dot_cluster__service__pb2.GetBrokerSettingsRequest.SerializeToString,
@@ -146,6 +151,14 @@ class ClusterServiceServicer(object):
 
     def ListBrokers(self, request, context):
         """Lists the brokers of the cluster.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def FindNearestBroker(self, request, context):
+        """Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+        client that calls only one broker can switch to it, and so avoid traffic between racks.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -286,6 +299,11 @@ def add_ClusterServiceServicer_to_server(servicer, server):
                     request_deserializer=headwater_dot_v1_dot_cluster__service__pb2.ListBrokersRequest.FromString,
                     response_serializer=headwater_dot_v1_dot_cluster__service__pb2.ListBrokersResponse.SerializeToString,
             ),
+            'FindNearestBroker': grpc.unary_unary_rpc_method_handler(
+                    servicer.FindNearestBroker,
+                    request_deserializer=headwater_dot_v1_dot_cluster__service__pb2.FindNearestBrokerRequest.FromString,
+                    response_serializer=headwater_dot_v1_dot_cluster__service__pb2.FindNearestBrokerResponse.SerializeToString,
+            ),
             'GetBrokerSettings': grpc.unary_unary_rpc_method_handler(
                     servicer.GetBrokerSettings,
                     request_deserializer=headwater_dot_v1_dot_cluster__service__pb2.GetBrokerSettingsRequest.FromString,
@@ -425,6 +443,33 @@ class ClusterService(object):
             '/headwater.v1.ClusterService/ListBrokers',
             headwater_dot_v1_dot_cluster__service__pb2.ListBrokersRequest.SerializeToString,
             headwater_dot_v1_dot_cluster__service__pb2.ListBrokersResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def FindNearestBroker(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/headwater.v1.ClusterService/FindNearestBroker',
+            headwater_dot_v1_dot_cluster__service__pb2.FindNearestBrokerRequest.SerializeToString,
+            headwater_dot_v1_dot_cluster__service__pb2.FindNearestBrokerResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -200,6 +200,24 @@ export interface BrokerSetting {
   resolvedValue?: string | undefined;
 }
 
+/** Request for `FindNearestBroker`. */
+export interface FindNearestBrokerRequest {
+  /** If set, a broker of another cluster fails the call with `INVALID_REQUEST`. */
+  clusterId: string;
+}
+
+/** Response for `FindNearestBroker`. */
+export interface FindNearestBrokerResponse {
+  /**
+   * The `host:port` of a broker in the client's rack. Empty if this broker is in that rack, if no
+   * broker is, or if the client reaches the cluster through one address. Behind a forwarded port the
+   * address may lead elsewhere, so repeat the call there with `cluster_id` before you switch to it.
+   */
+  nearestAddress: string;
+  /** The cluster's UUID. */
+  clusterId: string;
+}
+
 /** Request for `GetMetadata`. */
 export interface GetMetadataRequest {
   /** The topics, each as `name` or `namespace/name`. If empty, all topics are included. */
@@ -1603,6 +1621,128 @@ export const BrokerSetting: MessageFns<BrokerSetting> = {
     message.value = object.value ?? "";
     message.source = object.source ?? "";
     message.resolvedValue = object.resolvedValue ?? undefined;
+    return message;
+  },
+};
+
+function createBaseFindNearestBrokerRequest(): FindNearestBrokerRequest {
+  return { clusterId: "" };
+}
+
+export const FindNearestBrokerRequest: MessageFns<FindNearestBrokerRequest> = {
+  encode(message: FindNearestBrokerRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindNearestBrokerRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindNearestBrokerRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FindNearestBrokerRequest>): FindNearestBrokerRequest {
+    return FindNearestBrokerRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FindNearestBrokerRequest>): FindNearestBrokerRequest {
+    const message = createBaseFindNearestBrokerRequest();
+    message.clusterId = object.clusterId ?? "";
+    return message;
+  },
+};
+
+function createBaseFindNearestBrokerResponse(): FindNearestBrokerResponse {
+  return { nearestAddress: "", clusterId: "" };
+}
+
+export const FindNearestBrokerResponse: MessageFns<FindNearestBrokerResponse> = {
+  encode(message: FindNearestBrokerResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nearestAddress !== "") {
+      writer.uint32(10).string(message.nearestAddress);
+    }
+    if (message.clusterId !== "") {
+      writer.uint32(18).string(message.clusterId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindNearestBrokerResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindNearestBrokerResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nearestAddress = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FindNearestBrokerResponse>): FindNearestBrokerResponse {
+    return FindNearestBrokerResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FindNearestBrokerResponse>): FindNearestBrokerResponse {
+    const message = createBaseFindNearestBrokerResponse();
+    message.nearestAddress = object.nearestAddress ?? "";
+    message.clusterId = object.clusterId ?? "";
     return message;
   },
 };
@@ -5547,6 +5687,21 @@ export const ClusterServiceService = {
     responseSerialize: (value: ListBrokersResponse): Buffer => Buffer.from(ListBrokersResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListBrokersResponse => ListBrokersResponse.decode(value),
   },
+  /**
+   * Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+   * client that calls only one broker can switch to it, and so avoid traffic between racks.
+   */
+  findNearestBroker: {
+    path: "/headwater.v1.ClusterService/FindNearestBroker" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: FindNearestBrokerRequest): Buffer =>
+      Buffer.from(FindNearestBrokerRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): FindNearestBrokerRequest => FindNearestBrokerRequest.decode(value),
+    responseSerialize: (value: FindNearestBrokerResponse): Buffer =>
+      Buffer.from(FindNearestBrokerResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): FindNearestBrokerResponse => FindNearestBrokerResponse.decode(value),
+  },
   /** Returns the settings with which a broker runs. Credentials in URLs are masked. */
   getBrokerSettings: {
     path: "/headwater.v1.ClusterService/GetBrokerSettings" as const,
@@ -5758,6 +5913,11 @@ export interface ClusterServiceServer extends UntypedServiceImplementation {
   getCluster: handleUnaryCall<GetClusterRequest, GetClusterResponse>;
   /** Lists the brokers of the cluster. */
   listBrokers: handleUnaryCall<ListBrokersRequest, ListBrokersResponse>;
+  /**
+   * Names a broker in the rack of the header `headwater-rack`, unless this broker is in that rack. A
+   * client that calls only one broker can switch to it, and so avoid traffic between racks.
+   */
+  findNearestBroker: handleUnaryCall<FindNearestBrokerRequest, FindNearestBrokerResponse>;
   /** Returns the settings with which a broker runs. Credentials in URLs are masked. */
   getBrokerSettings: handleUnaryCall<GetBrokerSettingsRequest, GetBrokerSettingsResponse>;
   /**
