@@ -3,7 +3,7 @@
 use headwater_record::LeaderEpoch;
 
 use crate::ids::{BrokerId, Peer};
-use crate::metadata::{Broker, GAPS_LEVEL, Image, Partition, SAFETY_LEVEL};
+use crate::metadata::{AdminState, Broker, GAPS_LEVEL, Image, Partition, SAFETY_LEVEL};
 use crate::replica::{Input, OffsetRules, UncleanElection};
 
 /// The role that the metadata assigns to a replica.
@@ -84,8 +84,14 @@ impl Role {
             .filter(|broker| *broker != broker_id && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
         let complete_replicas = partition.isr.iter().chain(&partition.eligible).copied();
+        // A restarted leader truncates no longer log until a successor has confirmed its own. A broker
+        // that is down and being removed never will, and its removal waits for those followers.
+        let is_given_up = |id: BrokerId| {
+            let broker = image.broker(id);
+            broker.is_some_and(|it| it.fenced && it.admin_state == AdminState::Leaving)
+        };
         let successors: Vec<BrokerId> = complete_replicas
-            .filter(|broker| *broker != broker_id)
+            .filter(|broker| *broker != broker_id && !is_given_up(*broker))
             .collect();
         let successors = (image.feature_level() >= SAFETY_LEVEL).then_some(successors);
         let is_only_complete = successors.as_ref().is_some_and(Vec::is_empty);

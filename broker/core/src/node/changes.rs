@@ -3,7 +3,7 @@
 use headwater_log::PartitionKey;
 
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
-use crate::metadata::{Broker, COMPACTION_LEVEL, Image, KAFKA_LEVEL, Partition, Topic};
+use crate::metadata::{AdminState, Broker, COMPACTION_LEVEL, Image, KAFKA_LEVEL, Partition, Topic};
 use crate::replica::ReadOnly;
 use crate::role::Role;
 
@@ -192,11 +192,14 @@ impl Changes {
     }
 }
 
-/// Returns the part of each broker's state that is passed to partition leaders: its id, its epoch
-/// and whether it is fenced.
+/// Returns the part of each broker's state that is passed to partition leaders: its id, its epoch,
+/// and whether it is fenced or leaving.
 fn peers(image: &Image) -> Vec<impl PartialEq> {
     let registered = image.brokers();
-    let peer_state = |broker: &Broker| (broker.id, broker.epoch, broker.fenced);
+    let peer_state = |broker: &Broker| {
+        let is_leaving = broker.admin_state == AdminState::Leaving;
+        (broker.id, broker.epoch, broker.fenced, is_leaving)
+    };
     registered.map(peer_state).collect()
 }
 

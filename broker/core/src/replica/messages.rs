@@ -159,7 +159,8 @@ pub enum Input {
         followers: Vec<Peer>,
         /// The assigned replicas that are neither in sync nor live.
         absent: Vec<BrokerId>,
-        /// The other in-sync and eligible replicas; `None` below the feature level at which a leader can resign.
+        /// The other in-sync and eligible replicas, except on brokers that are fenced and leaving.
+        /// `None` below the feature level at which a leader can resign.
         successors: Option<Vec<BrokerId>>,
         /// Whether another in-sync replica has no recorded damage. Always false below feature level 13.
         has_intact_peer: bool,

@@ -3,12 +3,15 @@
 use super::elections::{
     KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
+use super::moves::set_admin_state;
 use super::*;
+use crate::metadata::AdminState;
 use crate::metadata::command::LostWrites;
 use crate::metadata::in_sync::IsrChange;
 use crate::metadata::testing::peer;
 use crate::metadata::topic_config::Durability;
 use crate::replica::{Disposal, LogMatch};
+use crate::role::Role;
 
 /// Broker 1 leads alone, broker 3 is eligible, and broker 2 is neither.
 pub(super) fn below_minimum_isr() -> Image {
@@ -67,6 +70,24 @@ fn a_leader_that_resigns_is_not_eligible_and_records_no_loss() {
         "led by 2 under 1, in sync [2, 3], eligible []"
     );
     assert_eq!(image.partition(KEY).unwrap().loss_epoch.0, 0);
+}
+
+#[test]
+fn a_leader_awaits_no_confirmation_from_a_lost_broker_that_is_leaving() {
+    let successors = |image: &Image| match Role::from_metadata(
+        image,
+        image.partition(KEY).unwrap(),
+        BrokerId(1),
+    ) {
+        Role::Lead { successors, .. } => successors.unwrap(),
+        Role::Follow { .. } => panic!("broker 1 leads"),
+    };
+    let mut image = below_minimum_isr();
+    assert_eq!(successors(&image), [BrokerId(3)]);
+    set_admin_state(&mut image, 3, AdminState::Leaving);
+    assert_eq!(successors(&image), []);
+    unfence(&mut image, 3);
+    assert_eq!(successors(&image), [BrokerId(3)]);
 }
 
 #[test]
