@@ -49,9 +49,9 @@ pub(in crate::cluster) struct History {
     acknowledged: BTreeMap<BatchId, Offset>,
     /// The process that acknowledges in each leader epoch.
     acknowledgers: BTreeMap<LeaderEpoch, ProcessId>,
-    /// For each producer, the highest base sequence that a leader has acknowledged without waiting
-    /// for its followers (`acks=1`).
-    pub(super) acknowledged_sequences: BTreeMap<i64, i32>,
+    /// For each producer, the base sequences that a leader has acknowledged without waiting for its
+    /// followers (`acks=1`).
+    pub(super) acknowledged_sequences: BTreeMap<i64, BTreeSet<i32>>,
     /// The first leader epoch after the last disaster.
     pub(in crate::cluster) first_epoch: LeaderEpoch,
     /// The end of the records that were restored or recovered after the last disaster.
@@ -294,8 +294,8 @@ impl History {
             .producer
             .filter(|_| request.acks != Acks::All)
         {
-            let highest = self.acknowledged_sequences.entry(producer.id).or_default();
-            *highest = producer.base_sequence.max(*highest);
+            let sequences = self.acknowledged_sequences.entry(producer.id).or_default();
+            sequences.insert(producer.base_sequence);
         }
         // Replicas that are cut off together still acknowledge batches during their lease's grace
         // period. After an election with loss, the new leader lacks those batches too.

@@ -154,9 +154,9 @@ impl Simulation {
                     && lost.any(|it| it.id == producer.id);
                 // A leader acknowledges an `acks=1` batch before its followers have it. So even a
                 // clean election may have removed the producer's last batches.
+                let acknowledged = history.acknowledged_sequences.get(&producer.id);
                 let is_outrun = !known.contains_key(&producer.id)
-                    && history.acknowledged_sequences.get(&producer.id).copied()
-                        > header.last_sequence();
+                    && acknowledged.and_then(|it| it.last().copied()) > header.last_sequence();
                 // A replica may also have replaced the producer's last batches with a batch of a
                 // later producer epoch, which was then truncated. Forgetting them is harmless,
                 // because the earlier epoch is fenced and sends no further batch.

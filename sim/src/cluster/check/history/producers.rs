@@ -2,13 +2,18 @@
 //!
 //! Each batch continues its producer's sequence, and is stored once. There is one exemption: a
 //! leader that lacks the producer's previous batch cannot check the sequence of the next batch. A
-//! leader may lack that batch after a loss of records, after disk damage, or after resetting its
-//! log to the tier's end.
+//! leader may lack that batch after a loss of records, after disk damage, after resetting its
+//! log to the tier's end, or after an election has removed a long run of `acks=1` batches.
+
+use std::ops::Range;
 
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, ProducerIdentity};
 
 use super::History;
 use crate::cluster::check::Exemption;
+
+/// The number of a producer's latest batches that a log remembers.
+const REMEMBERED_BATCHES: usize = 16;
 
 impl History {
     pub(super) fn check_sequence(&mut self, batch: &Batch) {
@@ -26,8 +31,9 @@ impl History {
         let first = if is_resent_first { sequence } else { 0 };
         let known = self.sequences.get(&(id, producer.epoch)).copied();
         let expected = known.unwrap_or(first);
-        let may_skip =
-            is_resent_first && sequence > expected && self.may_have_lost_batch_of(producer);
+        let may_skip = is_resent_first
+            && sequence > expected
+            && (self.may_have_lost_batch_of(producer) || self.is_outrun(id, expected..sequence));
         let is_unknown = self.is_forgotten(batch) || (self.is_incomplete && known.is_none());
         assert!(
             sequence == expected || Exemption::ProducerStateLost.applies_if(may_skip || is_unknown),
@@ -49,6 +55,14 @@ impl History {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
         (has_loss && !self.producers_since_loss.contains(&producer.id))
             || self.is_last_batch_destroyed(producer)
+    }
+
+    /// Whether the `skipped` sequences were acknowledged with `acks=1`, in enough batches to displace
+    /// the committed ones from the producer's state. A clean election can remove them. A log that has
+    /// deleted the committed batches meanwhile then has no state for the producer.
+    fn is_outrun(&self, producer_id: i64, skipped: Range<i32>) -> bool {
+        let acknowledged = self.acknowledged_sequences.get(&producer_id);
+        acknowledged.is_some_and(|it| it.range(skipped).count() >= REMEMBERED_BATCHES)
     }
 
     /// Whether `batch` is a producer's retry of a batch that disk damage has destroyed on the only

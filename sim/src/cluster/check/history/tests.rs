@@ -52,6 +52,28 @@ fn a_producer_whose_last_batch_is_destroyed_may_resume_after_a_lost_one() {
     resume(&mut history, 4);
 }
 
+/// Resumes after `count` batches that were acknowledged with `acks=1` and never committed.
+fn resume_after_uncommitted(count: i32) {
+    let mut history = History::default();
+    history.commit(MachineId(0), batch(0, PRODUCER, 0));
+    let acknowledged = BTreeSet::from_iter(0..=count + 1);
+    history
+        .acknowledged_sequences
+        .insert(PRODUCER, acknowledged);
+    resume(&mut history, count + 1);
+}
+
+#[test]
+fn a_producer_may_resume_after_losing_all_batches_that_its_state_holds() {
+    resume_after_uncommitted(16);
+}
+
+#[test]
+#[should_panic(expected = "out of order at 1")]
+fn fewer_uncommitted_batches_excuse_no_gap() {
+    resume_after_uncommitted(15);
+}
+
 #[test]
 #[should_panic(expected = "out of order at 4")]
 fn a_destroyed_batch_excuses_only_one_gap() {
