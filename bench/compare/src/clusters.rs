@@ -77,11 +77,12 @@ impl Running {
     fn start(bench: &Bench, kind: SystemKind) -> Result<Running> {
         let (tools, certificate) = (bench.tools(), Certificate::generate()?);
         let cluster: Box<dyn Cluster> = match kind {
-            SystemKind::Headwater => Box::new(Headwater::start_cluster(&BrokerOptions {
-                settings: certificate.broker_settings(),
-                ..BrokerOptions::default()
-            })),
-            SystemKind::Previous => Box::new(Headwater::start_cluster(&kind.broker_options(tools))),
+            SystemKind::Headwater | SystemKind::Previous => {
+                Box::new(Headwater::start_cluster(&BrokerOptions {
+                    settings: certificate.broker_settings(),
+                    ..kind.broker_options(tools)
+                }))
+            }
             SystemKind::Kafka => {
                 Box::new(Kafka::start_with_tls(tools, BROKERS, false, &certificate)?)
             }

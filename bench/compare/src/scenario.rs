@@ -54,10 +54,11 @@ impl Scenario {
         rounds.into_rows()
     }
 
-    /// Returns whether `name` is the id, or its prefix up to a dash.
+    /// Returns whether `name` is the id, or its prefix up to a dash. Another scenario's id is no prefix.
     pub(crate) fn is_named(&self, name: &str) -> bool {
         let rest = self.id.strip_prefix(name);
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+        let is_prefix = || crate::scenarios::all().all(|it| it.id != name);
+        rest.is_some_and(|rest| rest.is_empty() || (rest.starts_with('-') && is_prefix()))
     }
 
     /// Returns the number of runs to do, given the requested number.

@@ -79,7 +79,7 @@ mod tests {
                 named("fsync-one-partition"),
                 named("f")
             ),
-            (1, 3, 2, 0)
+            (1, 3, 1, 0)
         );
     }
 }
