@@ -275,6 +275,15 @@ pub const LARGE_WRITE_BYTES: usize = 32 << 10;
 /// of a response stays in the broker, where the response budget counts it. Data in flight does not
 /// count, so this does not limit a distant client's throughput.
 pub const SOCKET_UNSENT_BYTES_MAX: u32 = 64 << 10;
+/// The same limit for a fast reader. With a quarter of it or less, a bulk read took a fifth more CPU
+/// time in the kernel.
+pub const FAST_SOCKET_UNSENT_BYTES_MAX: u32 = 1 << 20;
+/// A reader is fast once its socket has taken this much within [`FAST_READER_TIME`]. It is more than
+/// the kernel's buffers can take from a client that does not read.
+pub const FAST_READER_BYTES: usize = 16 << 20;
+pub const FAST_READER_TIME: Duration = Duration::from_secs(1);
+/// Divide the memory limit by this to get the total of [`FAST_SOCKET_UNSENT_BYTES_MAX`].
+pub const SOCKET_SEND_BUDGET_DIVISOR: u64 = 32;
 /// Every client's receive buffer may have this size, including the kernel's overhead. Kafka's
 /// default for `socket.receive.buffer.bytes` results in the same size.
 pub const SOCKET_RECEIVE_BYTES: usize = 200 << 10;

@@ -10,6 +10,7 @@ mod open;
 mod progress;
 mod readers;
 mod socket;
+mod socket_writer;
 mod transport;
 
 pub use accept::{ConnectionLimit, Incoming};

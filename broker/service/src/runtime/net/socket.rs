@@ -10,27 +10,39 @@ use std::time::Duration;
 use socket2::SockRef;
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::tcp::OwnedReadHalf;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::CloseHandle;
+use super::socket_writer::SocketWriter;
 use crate::runtime::limits::{
     SOCKET_RECEIVE_BUDGET_DIVISOR, SOCKET_RECEIVE_BYTES, SOCKET_RECEIVE_CHECK_BYTES,
+    SOCKET_SEND_BUDGET_DIVISOR,
 };
 
-/// The bytes by which the receive buffers of all clients may exceed [`SOCKET_RECEIVE_BYTES`].
-///
-/// The kernel enlarges the buffer of a fast connection, which a distant producer needs for its
-/// throughput. But the producer fills that buffer whenever the broker stops reading. So a buffer may
-/// grow only while this budget covers it.
+/// The memory with which the buffers of fast clients may grow.
 #[derive(Clone)]
-pub struct SocketBudget(Arc<Semaphore>);
+pub struct SocketBudget {
+    /// The bytes by which all receive buffers may exceed [`SOCKET_RECEIVE_BYTES`].
+    ///
+    /// The kernel enlarges the buffer of a fast connection, which a distant producer needs for its
+    /// throughput. But the producer fills that buffer whenever the broker stops reading. So a buffer
+    /// may grow only while this budget covers it.
+    receive: Arc<Semaphore>,
+    /// The unsent bytes in the sockets of fast readers.
+    send: Arc<Semaphore>,
+}
 
 impl SocketBudget {
     pub fn new(memory_limit_bytes: u64) -> SocketBudget {
-        let bytes = memory_limit_bytes / SOCKET_RECEIVE_BUDGET_DIVISOR;
-        let permits = bytes.min(Semaphore::MAX_PERMITS as u64) as usize;
-        SocketBudget(Arc::new(Semaphore::new(permits)))
+        let part = |divisor: u64| {
+            let permits = (memory_limit_bytes / divisor).min(Semaphore::MAX_PERMITS as u64);
+            Arc::new(Semaphore::new(permits as usize))
+        };
+        SocketBudget {
+            receive: part(SOCKET_RECEIVE_BUDGET_DIVISOR),
+            send: part(SOCKET_SEND_BUDGET_DIVISOR),
+        }
     }
 }
 
@@ -49,21 +61,16 @@ pub(super) fn split(
     tcp: TcpStream,
     budget: Option<&SocketBudget>,
     close_handle: CloseHandle,
-) -> (SocketReader, OwnedWriteHalf) {
-    #[cfg(target_os = "linux")]
-    if budget.is_some() {
-        use crate::runtime::limits::SOCKET_UNSENT_BYTES_MAX;
-        // A sandbox may lack this option. The client is then served without the bound.
-        drop(SockRef::from(&tcp).set_tcp_notsent_lowat(SOCKET_UNSENT_BYTES_MAX));
-    }
+) -> (SocketReader, SocketWriter) {
     let (half, writer) = tcp.into_split();
     let reader = SocketReader {
         half,
         close_handle,
-        reserved: budget.and_then(|it| it.0.clone().try_acquire_many_owned(0).ok()),
+        reserved: budget.and_then(|it| it.receive.clone().try_acquire_many_owned(0).ok()),
         unchecked_bytes: 0,
     };
-    (reader, writer)
+    let send_budget = budget.map(|it| it.send.clone());
+    (reader, SocketWriter::new(writer, send_budget))
 }
 
 impl SocketReader {
@@ -125,7 +132,7 @@ mod tests {
 
     use super::*;
 
-    async fn connect(budget: &SocketBudget) -> (TcpStream, SocketReader, OwnedWriteHalf) {
+    async fn connect(budget: &SocketBudget) -> (TcpStream, SocketReader, SocketWriter) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let client = TcpStream::connect(listener.local_addr().unwrap());
         let client = client.await.unwrap();
@@ -147,22 +154,22 @@ mod tests {
     async fn a_receive_buffer_grows_while_the_budget_covers_it() {
         const GROWTH: usize = 100 << 10;
         let large = SOCKET_RECEIVE_BYTES + GROWTH;
-        let budget = SocketBudget(Arc::new(Semaphore::new(GROWTH)));
+        let budget = SocketBudget::new(GROWTH as u64 * SOCKET_RECEIVE_BUDGET_DIVISOR);
         let (_first_client, mut first, _first_writer) = connect(&budget).await;
         let (_second_client, mut second, _second_writer) = connect(&budget).await;
         assert_eq!(grow(&mut first, large), large);
         assert_eq!(grow(&mut second, large), SOCKET_RECEIVE_BYTES);
         drop(first);
-        assert_eq!(budget.0.available_permits(), GROWTH);
+        assert_eq!(budget.receive.available_permits(), GROWTH);
     }
 
     #[tokio::test]
     async fn only_an_aborted_connection_discards_its_unsent_data() {
         for is_aborted in [false, true] {
             let (mut client, reader, writer) = connect(&SocketBudget::new(0)).await;
-            writer.writable().await.unwrap();
+            writer.half.writable().await.unwrap();
             let mut written = 0;
-            while let Ok(bytes) = writer.try_write(&[0; 4_096]) {
+            while let Ok(bytes) = writer.half.try_write(&[0; 4_096]) {
                 written += bytes;
             }
             if is_aborted {

@@ -12,12 +12,12 @@ use futures::future::BoxFuture;
 use headwater_tls::{ClientAuthorities, Stream, certificate_rejection};
 use prometheus_client::metrics::counter::Counter;
 use tokio::io::{AsyncReadExt as _, Join, join};
-use tokio::net::tcp::OwnedWriteHalf;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::ConnectionStatus;
 use super::socket::SocketReader;
+use super::socket_writer::SocketWriter;
 use crate::runtime::limits::{ADMISSION_BYTES_MAX, ADMISSION_TIMEOUT};
 
 /// The content type of a TLS handshake record. No HTTP request and no Kafka request of an allowed
@@ -44,7 +44,7 @@ pub struct TlsOffer {
 
 pub(super) enum Transport {
     Negotiating(BoxFuture<'static, io::Result<Transport>>),
-    Plain(Join<SocketReader, OwnedWriteHalf>),
+    Plain(Join<SocketReader, SocketWriter>),
     Encrypted(Box<dyn Stream>),
     Failed,
 }
@@ -52,7 +52,7 @@ pub(super) enum Transport {
 impl Transport {
     pub(super) fn new(
         reader: SocketReader,
-        writer: OwnedWriteHalf,
+        writer: SocketWriter,
         offer: Option<TlsOffer>,
         status: Arc<ConnectionStatus>,
     ) -> Transport {
@@ -84,7 +84,7 @@ impl Transport {
 
 async fn negotiate(
     mut reader: SocketReader,
-    writer: OwnedWriteHalf,
+    writer: SocketWriter,
     offer: TlsOffer,
     status: Arc<ConnectionStatus>,
 ) -> io::Result<Transport> {
@@ -97,7 +97,7 @@ async fn negotiate(
     if first != [HANDSHAKE_BYTE] && offer.allows_plain_text {
         return Ok(Transport::Plain(join(reader, writer)));
     }
-    let client = writer.peer_addr()?;
+    let client = writer.half.peer_addr()?;
     // Without a limit, rustls would buffer up to 64 KiB of a handshake message.
     let tcp = join(reader.take(ADMISSION_BYTES_MAX as u64), writer);
     let (acceptor, authorities) = (offer.acceptor)();
