@@ -54,7 +54,8 @@ impl Scenario {
         rounds.into_rows()
     }
 
-    /// Returns whether `name` is the id, or its prefix up to a dash. Another scenario's id is no prefix.
+    /// Returns whether `name` is the id, or its prefix up to a dash. A name that is a scenario's whole id
+    /// selects only that scenario.
     pub(crate) fn is_named(&self, name: &str) -> bool {
         let rest = self.id.strip_prefix(name);
         let is_prefix = || crate::scenarios::all().all(|it| it.id != name);

@@ -16,7 +16,8 @@ const TASK_RATE_MIN: u64 = 4 * MIB;
 /// Nor is it slowed below this multiple of the broker's append rate. A reader that lags therefore
 /// gains on its log, and uploads keep up with the producers.
 const TASK_RATE_TO_APPEND_RATE: u64 = 2;
-/// The append rate is averaged over about this long, because a window between two bursts has no appends.
+/// The append rate is also averaged over about this long. A window between two bursts has no appends, so
+/// its rate alone would let a reader fall behind a producer that writes in bursts.
 const APPEND_RATE_PERIOD_US: u64 = 10_000_000;
 /// A timer that fires this late shows that tasks queue for the processor. On an idle machine it is
 /// up to 1 ms late.

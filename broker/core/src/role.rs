@@ -84,8 +84,9 @@ impl Role {
             .filter(|broker| *broker != broker_id && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
         let complete_replicas = partition.isr.iter().chain(&partition.eligible).copied();
-        // A restarted leader truncates no longer log until a successor has confirmed its own. A broker
-        // that is down and being removed never will, and its removal waits for those followers.
+        // After a restart, a leader makes followers with longer logs wait until a successor has confirmed
+        // its log. A broker that is down and being removed never confirms it. Its removal needs those
+        // followers in the ISR, so it must not count as a successor.
         let is_given_up = |id: BrokerId| {
             let broker = image.broker(id);
             broker.is_some_and(|it| it.fenced && it.admin_state == AdminState::Leaving)

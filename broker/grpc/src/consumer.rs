@@ -82,7 +82,8 @@ impl ConsumerService for Service {
             .throttle(&principal, QuotaKind::ConsumeBytes, 0)
             .await;
         let (mut fetched, mut memory) = if fetch.wait.is_zero() || fetch.bytes_min == 0 {
-            // Clients also fetch to look up a partition's offsets, and need the leader's then.
+            // A fetch that does not wait may be a lookup of the partition's end offset. A follower's
+            // end can lag, so the leader serves it.
             self.broker.fetch_for(&principal, fetch).await
         } else {
             self.broker.fetch_nearest(&principal, fetch).await

@@ -165,9 +165,10 @@ impl Journal {
 
     /// Whether a round is cheaper with [`SyncJob::run_together`], which writes its bytes only once.
     ///
-    /// That costs a fixed amount for each segment, and about as much again for the file system's
-    /// commit. So the round needs `bypass_bytes_per_segment` for each of those. Rounds grow when the disk
-    /// falls behind, which is when the second write hurts.
+    /// Syncing segments has a fixed cost for each segment, and about one more such cost for the file
+    /// system's commit. The saved bytes must outweigh that, so a round of N segments needs N + 1 times
+    /// `bypass_bytes_per_segment`. Rounds grow when the disk falls behind, which is when writing the
+    /// bytes twice hurts.
     pub fn is_bypassed_by(&self, jobs: &[SyncJob]) -> bool {
         let bytes: Option<u64> = jobs.iter().map(SyncJob::appended_bytes).sum();
         let bytes_min = self

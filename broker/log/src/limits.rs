@@ -93,8 +93,8 @@ pub(crate) const JOURNAL_BYPASS_BYTES_PER_SEGMENT: u64 = if cfg!(target_os = "li
 /// and producers wait for all those flushes.
 pub(crate) const JOURNAL_BYPASS_SEGMENTS_MAX: usize = 8;
 
-/// A checkpoint writes this many segments at once. That is usually 1 MiB, which delays the journal's
-/// syncs by 8 ms on a disk with 125 MiB/s.
+/// A checkpoint writes this many segments at once, and the journal's syncs wait behind those writes.
+/// With [`JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT`] each, that is 1 MiB, or 8 ms on a disk with 125 MiB/s.
 pub(crate) const SEGMENTS_SYNCED_TOGETHER_MAX: usize = 16;
 
 /// The step in which the journal is filled with zeros. One step takes 2 ms on a disk with 125

@@ -144,7 +144,7 @@ impl Packer {
     /// producers.
     pub fn held_topics(&self, image: &Image, now_ms: u64) -> Vec<TopicId> {
         let holds = &mut lock(&self.state).holds;
-        // No tick does this while all topics are on hold.
+        // `tick` does this too, but it does not run while all topics are on hold.
         holds.forget_other_topics(image);
         holds.held_topics(&self.config, now_ms)
     }

@@ -69,7 +69,7 @@ impl Broker {
         let mut positions = StartPositions::default();
         let mut initial_offsets = Vec::new();
         // A member in another rack follows the nearest replica by itself, even if this broker leads.
-        // That must not depend on today's replicas, because it holds as long as the assignment.
+        // This choice lasts until the next assignment, so it ignores which replicas are in sync now.
         let reads_by_itself = principal.is_direct()
             && self.is_in_other_rack(principal)
             && self.image().brokers().count() > 1;
