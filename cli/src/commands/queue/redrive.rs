@@ -46,7 +46,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     };
     let ConfirmArgs { dry_run, yes } = args.confirm;
     let mut result = redrive(args.max, dry_run || !yes).await?;
-    if !dry_run && !yes && result.redriven + result.skipped > 0 {
+    while !dry_run && !yes && result.redriven + result.skipped > 0 {
         session.ui.confirm(&prompt(&name, &result), false)?;
         // A limit keeps the redrive from taking letters that have arrived since the question. But
         // it would also stop before the letters to skip that follow the last redriven one.
@@ -54,7 +54,15 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             0 => Some(result.redriven),
             _ => args.max,
         };
-        result = redrive(records_max, false).await?;
+        // Skipping is permanent, so ask again if the answer was given for other letters.
+        if !args.skip_failed || redrive(records_max, true).await? == result {
+            result = redrive(records_max, false).await?;
+            break;
+        }
+        session
+            .ui
+            .warn("the dead letters have changed since the question");
+        result = redrive(args.max, true).await?;
     }
     if result.skipped > 0 {
         let verb = if dry_run { "would skip" } else { "skipped" };

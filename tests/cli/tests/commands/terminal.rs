@@ -8,6 +8,8 @@ use std::ptr::null_mut;
 use headwater_test_support::cli::{Broker, program};
 use headwater_wait::Wait;
 
+use crate::queues::queue;
+
 /// Opens a pseudo-terminal. Returns the user's end and the program's end.
 #[expect(unsafe_code, reason = "the standard library cannot open a terminal")]
 fn open_terminal() -> (File, File) {
@@ -42,9 +44,13 @@ fn run_on_terminal(broker: &Broker, line: &str, reply: &str) -> (Option<i32>, St
     // Write a mark to signal the end of the output. The terminal may not close, because processes
     // of other tests may have inherited it.
     terminal.write_all(b"~").unwrap();
+    (status.unwrap().code(), read_until(&user, b'~'))
+}
+
+/// Returns the screen up to the next `mark`, and drops what has already arrived after it.
+fn read_until(user: &File, mark: u8) -> String {
     let bytes = std::io::BufReader::new(user).bytes().map(Result::unwrap);
-    let screen = bytes.take_while(|it| *it != b'~').collect();
-    (status.unwrap().code(), String::from_utf8(screen).unwrap())
+    String::from_utf8(bytes.take_while(|it| *it != mark).collect()).unwrap()
 }
 
 #[test]
@@ -90,4 +96,38 @@ fn an_edit_that_deletes_records_counts_them_and_prompts_only_on_a_terminal() {
     run("topic edit t --retention 1s")
         .stderr_contains("deletes 1,000 of 1,000")
         .stderr_contains("changed");
+}
+
+#[test]
+fn a_redrive_asks_again_before_it_skips_a_letter_that_has_arrived_since_its_question() {
+    let (broker, sh) = queue(0, "");
+    // These digits do not compress to the limit below.
+    let large = String::from_iter((1..2_000u64).map(|it| (it.pow(5) % 999_983).to_string()));
+    let add_oversized_letter = || {
+        sh.out("headwater topic edit jobs --message-bytes-max 1MiB");
+        sh.out(&format!("echo {large} | headwater produce jobs"));
+        sh.out("headwater queue consume jobs -e --reject");
+        sh.out("headwater topic edit jobs --message-bytes-max 2KiB");
+    };
+    add_oversized_letter();
+
+    let (mut user, mut terminal) = open_terminal();
+    let mut redrive = program()
+        .args(["queue", "redrive", "jobs", "--skip-failed"])
+        .args(["--endpoint", &broker.endpoint])
+        .stdin(terminal.try_clone().unwrap())
+        .stderr(terminal.try_clone().unwrap())
+        .spawn()
+        .unwrap();
+    let first = read_until(&user, b']');
+    assert!(first.contains("skip 1 dead letter?"), "{first}");
+    add_oversized_letter();
+    writeln!(user, "y\nn").unwrap();
+    let status = redrive.wait().unwrap();
+    terminal.write_all(b"~").unwrap();
+    let second = read_until(&user, b'~');
+    assert!(second.contains("skip 2 dead letters?"), "{second}");
+    assert_eq!(status.code(), Some(1));
+    let dry_run = "headwater queue redrive jobs --skip-failed --dry-run";
+    sh.says(dry_run, 0, "would skip 2 dead letters");
 }
