@@ -152,7 +152,8 @@ struct Global {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct Image {
-    /// Registry host, or empty for the runtime's. The default never resolves, and is ignored with another repository.
+    /// Host of the registry. Empty: the container runtime's default registry. The default value is
+    /// a placeholder that never resolves. It applies only together with the default `repository`.
     registry: String,
     /// Name of the image in the registry.
     #[schemars(length(min = 1))]
