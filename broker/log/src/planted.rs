@@ -16,6 +16,8 @@ pub enum Bug {
     RecoveryReusesSchemaIds,
     /// A new version of a subject is stored although another one has arrived since its check.
     SchemaSkipsRecheck,
+    /// A registration takes the next schema id, without a committed reservation.
+    SchemaIdUnreserved,
     /// A segment enters a manifest before the bucket has the schemas of its records.
     ManifestPrecedesSchemas,
     /// A quorum recovery takes only manifests from the bucket.

@@ -146,6 +146,10 @@ pub const TESTED: &[(&str, &[Bug])] = &[
         &[Bug::PendingOffsetsIgnored, Bug::MarkersBeforeDecision],
     ),
     (
+        "broker/core/src/metadata/image/tests/schemas.rs",
+        &[Bug::SchemaIdUnreserved],
+    ),
+    (
         "broker/core/src/metadata/image/tests/safety.rs",
         &[Bug::DurabilityChangeIgnored],
     ),

@@ -260,7 +260,7 @@ pub struct ChangeSchemas {
 /// One change of the registry.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SchemaChange {
-    #[prost(oneof = "schema_change::Change", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "schema_change::Change", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
     pub change: ::core::option::Option<schema_change::Change>,
 }
 /// Nested message and enum types in `SchemaChange`.
@@ -281,6 +281,8 @@ pub mod schema_change {
         SetNormalize(super::SetNormalize),
         #[prost(message, tag = "7")]
         ReserveIds(super::ReserveSchemaIds),
+        #[prost(message, tag = "8")]
+        ReserveNextId(super::ReserveNextSchemaId),
     }
 }
 /// Adds a version, unless the subject has the schema.
@@ -299,6 +301,9 @@ pub struct RegisterSchema {
     pub checked_level: i32,
     #[prost(bool, tag = "6")]
     pub overrides_read_only: bool,
+    /// The result of `ReserveNextSchemaId`. Only a schema that has no id yet needs it.
+    #[prost(uint32, optional, tag = "7")]
+    pub reserved_id: ::core::option::Option<u32>,
 }
 /// Adds a version with the number and the id that it has in another registry.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -411,6 +416,9 @@ pub struct ReserveSchemaIds {
     #[prost(uint32, tag = "1")]
     pub last_id: u32,
 }
+/// Raises `RegistryState.last_id` by one. If it is the only change of its command, the result has that id.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReserveNextSchemaId {}
 /// The language of a schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -2229,7 +2237,10 @@ pub struct Outcome {
     /// Digest of the image after the delta.
     #[prost(fixed64, tag = "2")]
     pub digest: u64,
-    #[prost(oneof = "outcome::Result", tags = "3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14")]
+    #[prost(
+        oneof = "outcome::Result",
+        tags = "3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15"
+    )]
     pub result: ::core::option::Option<outcome::Result>,
 }
 /// Nested message and enum types in `Outcome`.
@@ -2263,6 +2274,8 @@ pub mod outcome {
         IsrChanges(super::PartitionResults),
         #[prost(uint32, tag = "14")]
         FeatureLevelRaised(u32),
+        #[prost(uint32, tag = "15")]
+        SchemaIdReserved(u32),
     }
 }
 /// The difference between two successive images.

@@ -9,6 +9,7 @@ use super::entities::NamedProducer;
 use super::in_sync::IsrChangeResults;
 use super::tier::TierHeadResults;
 use crate::ids::{BrokerEpoch, BrokerId, ProducerId, TopicId};
+use crate::schemas::SchemaId;
 
 /// The effect of an accepted command. Further details are in the image.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -96,6 +97,8 @@ pub enum Applied {
     /// An event of a broker's wall clock was recorded.
     ClockReported,
     SchemasChanged,
+    /// No other command gets this id.
+    SchemaIdReserved(SchemaId),
 }
 
 /// The result of a broker's registration.

@@ -54,6 +54,8 @@ pub enum SchemaChange {
     ReserveIds {
         last_id: SchemaId,
     },
+    /// Takes the id for one [`RegisterSchema::reserved_id`]. Propose it in a command of its own.
+    ReserveNextId,
 }
 
 impl SchemaChange {
@@ -66,7 +68,7 @@ impl SchemaChange {
             SchemaChange::SetCompatibility { subject, .. }
             | SchemaChange::SetMode { subject, .. }
             | SchemaChange::SetNormalize { subject, .. } => subject.as_deref(),
-            SchemaChange::ReserveIds { .. } => None,
+            SchemaChange::ReserveIds { .. } | SchemaChange::ReserveNextId => None,
         }
     }
 }
@@ -170,6 +172,10 @@ impl Schemas {
             }
             SchemaChange::ReserveIds { last_id } => {
                 self.state.last_id = self.state.last_id.max(*last_id);
+                Ok(())
+            }
+            SchemaChange::ReserveNextId => {
+                self.state.last_id = self.next_id()?;
                 Ok(())
             }
         }

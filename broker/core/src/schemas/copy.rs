@@ -69,7 +69,7 @@ impl Schemas {
             SchemaChange::Register(_) | SchemaChange::Delete { .. } => {
                 return Err(Kind::NotPermitted.error("a mirror neither registers nor deletes"));
             }
-            SchemaChange::ReserveIds { .. } => {
+            SchemaChange::ReserveIds { .. } | SchemaChange::ReserveNextId => {
                 return Err(Kind::NotPermitted.error("a mirror reserves no ids"));
             }
         }

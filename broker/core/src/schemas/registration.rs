@@ -31,6 +31,11 @@ pub struct RegisterSchema {
     pub checked_level: Compatibility,
     /// Registers although the subject's own mode is `READONLY`, for the owner of a fixed contract.
     pub overrides_read_only: bool,
+    /// The id for a schema that has none yet, from a committed [`super::SchemaChange::ReserveNextId`].
+    ///
+    /// A quorum recovery keeps the uncommitted commands of a deposed leader. If this command chose
+    /// the id, that leader's successor could have given the same one to another schema.
+    pub reserved_id: Option<SchemaId>,
 }
 
 impl Schemas {
@@ -90,18 +95,14 @@ impl Schemas {
             )));
         }
         self.check_content(content, false)?;
-        let known = ids_under(&self.index.by_fingerprint, content.fingerprint)
-            .find(|id| self.may_share(*id, &subject.tenant));
-        let schema = match known.and_then(|id| self.by_id.get(&id)) {
-            Some(known) => StoredSchema {
-                content: content.clone(),
-                ..**known
-            },
-            None => StoredSchema {
-                id: self.next_id()?,
-                guid: content.fingerprint.guid(),
-                content: content.clone(),
-            },
+        let id = self.id_for(register).ok_or_else(|| {
+            Kind::Outdated.error("the new schema has no reserved id that is still free; try again")
+        })?;
+        let known = self.by_id.get(&id);
+        let schema = StoredSchema {
+            id,
+            guid: known.map_or_else(|| content.fingerprint.guid(), |it| it.guid),
+            content: content.clone(),
         };
         let version = SubjectVersion {
             number: subject.versions.last().map_or(1, |it| it.number + 1),
@@ -109,6 +110,19 @@ impl Schemas {
             is_deleted: false,
         };
         self.add_version(subject, version, schema, revision)
+    }
+
+    /// Returns the id that the schema has or had, or else the reserved one. An import may have
+    /// taken that since its reservation.
+    pub(crate) fn id_for(&self, register: &RegisterSchema) -> Option<SchemaId> {
+        let subject = self.subject(&register.subject);
+        let tenant = subject.map_or(&register.tenant, |it| &it.tenant);
+        let known = ids_under(&self.index.by_fingerprint, register.content.fingerprint)
+            .find(|id| self.may_share(*id, tenant));
+        let next = self.next_id().ok();
+        let reserved = planted::substitute(Bug::SchemaIdUnreserved, register.reserved_id, next);
+        let is_free = |id: &SchemaId| *id > self.state.forgotten_id && self.by_id.get(id).is_none();
+        known.or(reserved.filter(is_free))
     }
 
     /// An id keeps the text that was registered first, with its comments. Another tenant must not
@@ -120,7 +134,7 @@ impl Schemas {
         self.schema(id).is_none() || subjects.any(|it| it.tenant == tenant)
     }
 
-    fn next_id(&self) -> Result<SchemaId, SchemaError> {
+    pub(crate) fn next_id(&self) -> Result<SchemaId, SchemaError> {
         if self.state.last_id >= SchemaId::MAX {
             return Err(Kind::LimitExceeded.error(format!(
                 "the ids up to the limit of {} are used; in the mode IMPORT, register the schema \

@@ -17,7 +17,7 @@ pub(crate) fn content(text: &str) -> SchemaContent {
     }
 }
 
-/// Returns a registration that was checked on `schemas`.
+/// Returns a registration that was checked on `schemas`, with their next id.
 pub(crate) fn registration(schemas: &Schemas, subject: &str, text: &str) -> RegisterSchema {
     let plan = schemas.plan_checks(subject);
     let tenant = subject.split_once('.').map_or("default", |it| it.0);
@@ -28,6 +28,7 @@ pub(crate) fn registration(schemas: &Schemas, subject: &str, text: &str) -> Regi
         checked_revision: plan.subject_revision,
         checked_level: plan.level,
         overrides_read_only: false,
+        reserved_id: schemas.next_id().ok(),
     }
 }
 
@@ -392,4 +393,18 @@ fn reserved_ids_are_not_assigned_but_can_be_imported() {
     set_mode(&mut schemas, Some("old"), Mode::Import);
     import(&mut schemas, imported("old", 1, 7, "old")).unwrap();
     assert_eq!(register(&mut schemas, "new", "new"), (1, 51));
+}
+
+#[test]
+fn a_reserved_id_that_an_import_has_taken_is_not_assigned() {
+    let mut schemas = Schemas::default();
+    let mut pending = registration(&schemas, "new", "new");
+    apply(&mut schemas, SchemaChange::ReserveNextId).unwrap();
+    set_mode(&mut schemas, Some("old"), Mode::Import);
+    import(&mut schemas, imported("old", 1, 1, "old")).unwrap();
+    for reserved_id in [Some(SchemaId(1)), None] {
+        pending.reserved_id = reserved_id;
+        let result = apply(&mut schemas, SchemaChange::Register(pending.clone()));
+        assert_eq!(result, Err(SchemaErrorKind::Outdated));
+    }
 }

@@ -46,6 +46,7 @@ fn register(schemas: &mut Schemas, subject: &str, text: &str, referenced: Option
         checked_revision: plan.subject_revision,
         checked_level: plan.level,
         overrides_read_only: false,
+        reserved_id: Some(SchemaId(schemas.last_id().0 + 1)),
     };
     change(schemas, SchemaChange::Register(registration));
 }

@@ -344,23 +344,25 @@ impl Broker {
         self.propose_at(command.feature_level(), command).await
     }
 
-    /// Proposes a command of a feature that the cluster may not have used yet, and returns whether it
-    /// has changed anything.
+    /// Proposes a command of a feature that the cluster may not have used yet.
     ///
     /// Raising the feature level rules out a downgrade. So below the command's level, this tries it
     /// on a copy of the metadata first, and leaves the level as it is if it fails or has no effect.
-    pub(super) async fn propose_if_effective(&self, command: Command) -> Result<bool, BrokerError> {
+    pub(super) async fn propose_if_effective(
+        &self,
+        command: Command,
+    ) -> Result<Applied, BrokerError> {
         let image = self.image();
         let level = command.feature_level();
         if image.feature_level() < level {
             let mut raised = preview(&image, &Command::RaiseFeatureLevel { level })?;
             if raised.apply(&command)? == Applied::NoChange {
-                return Ok(false);
+                return Ok(Applied::NoChange);
             }
             image.check_implicit_raise(level)?;
             self.metadata.raise_feature_level(level).await?;
         }
-        Ok(self.metadata.propose(command).await? != Applied::NoChange)
+        self.metadata.propose(command).await
     }
 
     async fn propose_at(&self, level: u32, command: Command) -> Result<(), BrokerError> {

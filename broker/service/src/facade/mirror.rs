@@ -13,7 +13,7 @@ use std::sync::Arc;
 use futures::future::{BoxFuture, join_all};
 use headwater_boxed::boxed;
 use headwater_core::limits::{MIRROR_PATTERNS_MAX, MIRROR_TEXT_BYTES_MAX};
-use headwater_core::metadata::{Command, MirrorChange, MirrorConfig, Rejected};
+use headwater_core::metadata::{Applied, Command, MirrorChange, MirrorConfig, Rejected};
 use headwater_core::security::Owner;
 use headwater_kafka_client::Credentials;
 use headwater_mirror::PartitionName as MirrorPartitionName;
@@ -346,7 +346,7 @@ impl Broker {
         command: Command,
         description: &str,
     ) -> Result<(), BrokerError> {
-        if self.propose_if_effective(command).await? {
+        if self.propose_if_effective(command).await? != Applied::NoChange {
             self.audit_change(principal, description);
         }
         self.metadata.wait_reconciled().await;

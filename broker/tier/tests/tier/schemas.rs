@@ -16,6 +16,12 @@ use crate::survivor::{cluster_with_topic, recover};
 
 /// Returns `image` with one more schema, which `number` identifies.
 fn with_schema(image: &Image, number: u8) -> Image {
+    let mut image = image.clone();
+    let command = |change| {
+        let changes = vec![change];
+        Command::ChangeSchemas(ChangeSchemas { changes })
+    };
+    image.apply(&command(SchemaChange::ReserveNextId)).unwrap();
     let plan = image.schemas().plan_checks("orders-value");
     let register = RegisterSchema {
         subject: "orders-value".to_owned(),
@@ -30,11 +36,10 @@ fn with_schema(image: &Image, number: u8) -> Image {
         checked_revision: plan.subject_revision,
         checked_level: plan.level,
         overrides_read_only: false,
+        reserved_id: Some(image.schemas().last_id()),
     };
-    let changes = vec![SchemaChange::Register(register)];
-    let mut image = image.clone();
     image
-        .apply(&Command::ChangeSchemas(ChangeSchemas { changes }))
+        .apply(&command(SchemaChange::Register(register)))
         .unwrap();
     image
 }

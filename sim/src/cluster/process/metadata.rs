@@ -317,7 +317,7 @@ impl Simulation {
             Caller::Leaders => self.on_leader_proposal_decided(id),
             Caller::Monitor => self.on_monitor_command_decided(id),
             Caller::Task(reply) => drop(reply.send(result)),
-            Caller::Schemas(command) => self.on_schema_change_decided(id, &command, result),
+            Caller::Schemas(command) => self.on_schema_change_decided(id, command, result),
             Caller::Admin(request) => self.on_admin_command_decided(id, request, result),
         }
     }

@@ -87,6 +87,9 @@ impl Changes {
             checked_revision: plan.subject_revision,
             checked_level: plan.level,
             overrides_read_only: false,
+            // The source has no quorum, so it reserves nothing.
+            reserved_id: matches!(registry, Registry::Source)
+                .then(|| SchemaId(schemas.last_id().0 + 1)),
         })
     }
 

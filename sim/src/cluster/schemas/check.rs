@@ -3,7 +3,7 @@
 //! These checks see each committed image once. `check/metadata.rs` shows that all brokers have the
 //! same images.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use headwater_core::ids::Revision;
@@ -34,6 +34,8 @@ pub(super) struct Ledger {
     required: BTreeMap<SchemaId, u64>,
     /// The checks of each proposed registration, by its schema and subject.
     checks: BTreeMap<Fingerprint, Vec<(String, Checks)>>,
+    /// The ids that clients have tried to import.
+    imported: BTreeSet<SchemaId>,
     /// The first schema that the last restore has lost, with the time of its acknowledgement.
     first_lost: Option<(u64, SchemaId)>,
     /// Until this time, some broker may not have known that the cluster has schemas.
@@ -45,6 +47,14 @@ impl Ledger {
         let ids = plan.versions.iter().map(|it| it.schema.id).collect();
         let checks = self.checks.entry(register.content.fingerprint).or_default();
         checks.push((register.subject.clone(), (plan.level, ids)));
+    }
+
+    pub(super) fn record_imports(&mut self, command: &ChangeSchemas) {
+        for change in &command.changes {
+            if let SchemaChange::Import(import) = change {
+                self.imported.insert(import.schema.id);
+            }
+        }
     }
 
     /// Records the ids with which a broker responds to a command that has succeeded. `local_ms` is
@@ -226,9 +236,11 @@ impl Simulation {
         // A survivor may have records without their schemas. The recovery's report says so.
         ledger.first_lost = lost.iter().copied().min().filter(|_| is_restore);
         for schema in all_schemas(schemas) {
-            // A deposed leader's log may assign an id that its successor has given another schema.
+            // An import brings its own id, so a deposed leader and its successor can each accept
+            // another schema for it.
+            let is_imported = ledger.imported.contains(&schema.id);
             if ledger.is_contradicted_by(schema)
-                && Exemption::SurvivorsUncommittedTail.applies_if(!is_restore)
+                && Exemption::SurvivorsUncommittedTail.applies_if(!is_restore && is_imported)
             {
                 ledger.fingerprints.remove(&schema.id);
             }

@@ -66,12 +66,28 @@ impl Simulation {
         match event {
             SchemaEvent::Step => self.step_schemas(),
             SchemaEvent::Propose(id, command) => {
-                if self.phase == Phase::Faults && self.accepting(id).is_some() {
-                    let caller = Caller::Schemas(command.clone());
-                    self.propose(id, Command::ChangeSchemas(command), caller);
-                }
+                self.propose_schema_change(id, command);
             }
         }
+    }
+
+    /// Proposes the command, or first the reservation of its id.
+    fn propose_schema_change(&mut self, id: MachineId, command: ChangeSchemas) -> Option<()> {
+        let image = self
+            .accepting_image(id)
+            .filter(|_| self.phase == Phase::Faults)?;
+        let needs_id = match &command.changes[..] {
+            [SchemaChange::Register(register)] => image.needs_schema_id(register) == Ok(true),
+            _ => false,
+        };
+        let changes = if needs_id {
+            vec![SchemaChange::ReserveNextId]
+        } else {
+            command.changes.clone()
+        };
+        let proposed = Command::ChangeSchemas(ChangeSchemas { changes });
+        self.propose(id, proposed, Caller::Schemas(command));
+        Some(())
     }
 
     fn step_schemas(&mut self) {
@@ -118,6 +134,7 @@ impl Simulation {
                 .ledger
                 .record_checks(register, &schemas.plan_checks(&register.subject));
         }
+        world.ledger.record_imports(&command);
         let parse_ms = world.rng.below(PARSE_MS_MAX);
         self.schedule(parse_ms, Event::Schema(SchemaEvent::Propose(id, command)));
         Some(())
@@ -126,10 +143,18 @@ impl Simulation {
     pub(super) fn on_schema_change_decided(
         &mut self,
         id: MachineId,
-        command: &ChangeSchemas,
+        mut command: ChangeSchemas,
         result: Result<Applied, ProposalError>,
     ) {
         match result {
+            Ok(Applied::SchemaIdReserved(schema_id)) => {
+                if let [SchemaChange::Register(register)] = &mut command.changes[..] {
+                    register.reserved_id = Some(schema_id);
+                }
+                // A fault can fall between the two commands.
+                let delay_ms = self.schema_world().rng.below(PARSE_MS_MAX);
+                self.schedule(delay_ms, Event::Schema(SchemaEvent::Propose(id, command)));
+            }
             Ok(_) => {
                 let image = self
                     .metadata(id)
@@ -139,7 +164,7 @@ impl Simulation {
                 let now_ms = Some(self.now_ms);
                 self.schema_world()
                     .ledger
-                    .acknowledge(image.schemas(), command, now_ms);
+                    .acknowledge(image.schemas(), &command, now_ms);
             }
             Err(ProposalError::Rejected(Rejected::Schema(error))) => {
                 self.check.counts.count(match error.kind {

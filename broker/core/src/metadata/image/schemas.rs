@@ -7,7 +7,8 @@ use crate::metadata::applied::Applied;
 use crate::metadata::feature_level::GAPS_LEVEL;
 use crate::metadata::rejected::Rejected;
 use crate::schemas::{
-    ChangeSchemas, RECOVERY_SCHEMA_ID_GAP, RESTORE_SCHEMA_ID_GAP, SchemaId, Schemas,
+    ChangeSchemas, RECOVERY_SCHEMA_ID_GAP, RESTORE_SCHEMA_ID_GAP, RegisterSchema, SchemaChange,
+    SchemaId, Schemas,
 };
 
 impl Image {
@@ -23,7 +24,25 @@ impl Image {
         }
         self.check_not_standby(change)?;
         self.schemas = after;
-        Ok(Applied::SchemasChanged)
+        Ok(match change.changes[..] {
+            [SchemaChange::ReserveNextId] => Applied::SchemaIdReserved(self.schemas.last_id()),
+            _ => Applied::SchemasChanged,
+        })
+    }
+
+    /// Returns whether the proposer must first reserve an id for `register`. Fails if the
+    /// registration would then fail, so that a refused schema uses up no id.
+    pub fn needs_schema_id(&self, register: &RegisterSchema) -> Result<bool, Rejected> {
+        let schemas = self.schemas_with_skipped_ids();
+        if schemas.id_for(register).is_some() {
+            return Ok(false);
+        }
+        let changes = vec![SchemaChange::Register(RegisterSchema {
+            reserved_id: Some(schemas.next_id()?),
+            ..register.clone()
+        })];
+        self.clone().change_schemas(&ChangeSchemas { changes })?;
+        Ok(true)
     }
 
     /// Returns the id after which the next schema gets its own.

@@ -63,6 +63,7 @@ results! {
     Ok(Applied::TierHeads(results)) => Kind::TierHeads(results.to_proto()),
     Ok(Applied::IsrChanges(results)) => Kind::IsrChanges(results.to_proto()),
     Ok(Applied::FeatureLevelRaised { level }) => Kind::FeatureLevelRaised(*level),
+    Ok(Applied::SchemaIdReserved(id)) => Kind::SchemaIdReserved(id.to_proto()),
 }
 
 pub(super) fn read_result(message: Option<Kind>) -> Result<Result<Applied, Rejected>, WireError> {
@@ -92,6 +93,7 @@ pub(super) fn read_result(message: Option<Kind>) -> Result<Result<Applied, Rejec
         Kind::TierHeads(results) => Applied::TierHeads(Proto::from_proto(results)?),
         Kind::IsrChanges(results) => Applied::IsrChanges(Proto::from_proto(results)?),
         Kind::FeatureLevelRaised(level) => Applied::FeatureLevelRaised { level },
+        Kind::SchemaIdReserved(id) => Applied::SchemaIdReserved(Proto::from_proto(id)?),
     };
     Ok(Ok(applied))
 }

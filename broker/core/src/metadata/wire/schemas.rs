@@ -72,6 +72,7 @@ oneof!(SchemaChange => Change {
     SetMode { subject, tenant, mode } => SetMode(pb::SetRegistryMode { subject, tenant, mode }),
     SetNormalize { subject, tenant, normalize } => SetNormalize(pb::SetNormalize { subject, tenant, normalize }),
     ReserveIds { last_id } => ReserveIds(pb::ReserveSchemaIds { last_id }),
+    ReserveNextId => ReserveNextId(pb::ReserveNextSchemaId {}),
 });
 
 message!(RegisterSchema => RegisterSchema {
@@ -81,6 +82,7 @@ message!(RegisterSchema => RegisterSchema {
     checked_revision => checked_revision,
     checked_level => checked_level,
     overrides_read_only => overrides_read_only,
+    reserved_id => reserved_id,
 });
 
 message!(ImportVersion => ImportVersion {

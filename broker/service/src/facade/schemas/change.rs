@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_boxed::boxed;
-use headwater_core::metadata::{Command, Rejected};
+use headwater_core::metadata::{Applied, Command, Rejected};
 use headwater_core::schemas::{
     ChangeSchemas, Compatibility, ImportVersion, Mode, RegisterSchema, SchemaChange,
     SchemaErrorKind, SchemaId, SchemaVersion, Schemas, StoredSchema, VersionSelector,
@@ -51,6 +51,7 @@ impl Broker {
         let fingerprint = valid.content.fingerprint;
         let mut is_confirmed = false;
         let mut is_new = false;
+        let mut reserved_id = None;
         let mut retry_permit = None;
         let deadline = Instant::now() + REGISTER_RETRY_TIMEOUT;
         loop {
@@ -66,37 +67,42 @@ impl Broker {
                 return Err(SchemaErrorKind::Outdated.error(message).into());
             }
             let plan = schemas.plan_checks(subject);
-            let checked = async {
-                schemas.check_registrable(subject, overrides_read_only)?;
-                let found = self
-                    .find_incompatibilities(principal, schemas, &valid, plan.level, plan.versions)
-                    .await?;
-                if found.is_empty() {
-                    Ok(())
-                } else {
-                    Err(incompatible(subject, plan.level, &found))
-                }
-            };
-            // The command detects a check that has passed on an outdated image. A check that has
-            // failed must be repeated here.
-            if let Err(error) = checked.await {
-                if is_confirmed {
-                    return Err(error);
-                }
-                if !self.confirm_schemas().await {
-                    return Err(BrokerError::NoQuorum);
-                }
-                is_confirmed = true;
-                continue;
-            }
-            let register = SchemaChange::Register(RegisterSchema {
+            let mut register = RegisterSchema {
                 subject: subject.to_owned(),
                 tenant: tenant.clone(),
                 content: valid.content.clone(),
                 checked_revision: plan.subject_revision,
                 checked_level: plan.level,
                 overrides_read_only,
-            });
+                reserved_id,
+            };
+            let checked = async {
+                schemas.check_registrable(subject, overrides_read_only)?;
+                let found = self
+                    .find_incompatibilities(principal, schemas, &valid, plan.level, plan.versions)
+                    .await?;
+                if found.is_empty() {
+                    Ok(image.needs_schema_id(&register)?)
+                } else {
+                    Err(incompatible(subject, plan.level, &found))
+                }
+            };
+            // The command detects a check that has passed on an outdated image. A check that has
+            // failed must be repeated here.
+            let needs_id = match checked.await {
+                Ok(needs_id) => needs_id,
+                Err(error) if is_confirmed => return Err(error),
+                Err(_) if self.confirm_schemas().await => {
+                    is_confirmed = true;
+                    continue;
+                }
+                Err(_) => return Err(BrokerError::NoQuorum),
+            };
+            if needs_id {
+                reserved_id = Some(self.reserve_next_schema_id().await.map_err(repeatable)?);
+                register.reserved_id = reserved_id;
+            }
+            let register = SchemaChange::Register(register);
             let audited = format!("RegisterSchema {subject:?}");
             match self.change_schemas(principal, register, &audited).await {
                 Ok(has_changed) => is_new = has_changed,
@@ -109,6 +115,15 @@ impl Broker {
                 }
                 Err(error) => return Err(repeatable(error)),
             }
+        }
+    }
+
+    async fn reserve_next_schema_id(&self) -> Result<SchemaId, BrokerError> {
+        let changes = vec![SchemaChange::ReserveNextId];
+        let command = Command::ChangeSchemas(ChangeSchemas { changes });
+        match self.propose_if_effective(command).await? {
+            Applied::SchemaIdReserved(id) => Ok(id),
+            other => unreachable!("unexpected result of a reservation: {other:?}"),
         }
     }
 
@@ -359,7 +374,7 @@ impl Broker {
     ) -> Result<bool, BrokerError> {
         let changes = vec![change];
         let command = Command::ChangeSchemas(ChangeSchemas { changes });
-        let has_changed = self.propose_if_effective(command).await?;
+        let has_changed = self.propose_if_effective(command).await? != Applied::NoChange;
         if has_changed {
             self.audit_change(principal, audited);
         }

@@ -13,7 +13,7 @@ use headwater_broker::runtime::limits::VALIDATE_BUFFERED_BYTES_MAX;
 use headwater_core::metadata::{Command, FEATURE_LEVEL};
 use headwater_core::reason::Reason;
 use headwater_core::schemas::{
-    ChangeSchemas, Fingerprint, RegisterSchema, SchemaChange, SchemaContent, SchemaFormat,
+    ChangeSchemas, Fingerprint, RegisterSchema, SchemaChange, SchemaContent, SchemaFormat, SchemaId,
 };
 use headwater_proto::v1;
 use headwater_record::Header;
@@ -51,6 +51,7 @@ async fn register(harness: &Harness, subject: &str, byte: u8) {
         checked_revision: plan.subject_revision,
         checked_level: plan.level,
         overrides_read_only: false,
+        reserved_id: Some(SchemaId(metadata.image().schemas().last_id().0 + 1)),
     };
     let changes = vec![SchemaChange::Register(registration)];
     let command = Command::ChangeSchemas(ChangeSchemas { changes });

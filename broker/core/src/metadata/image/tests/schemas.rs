@@ -6,19 +6,39 @@ use crate::metadata::testing::{change_mirror, set_link};
 use crate::metadata::{GAPS_LEVEL, LinkState, MirrorChange};
 use crate::schemas::tests::{content, registration};
 use crate::schemas::{
-    ChangeSchemas, FAILOVER_SCHEMA_ID_GAP, RECOVERY_SCHEMA_ID_GAP as GAP, SchemaChange,
+    ChangeSchemas, FAILOVER_SCHEMA_ID_GAP, RECOVERY_SCHEMA_ID_GAP as GAP, RegisterSchema,
+    SchemaChange, SchemaErrorKind, SchemaId,
 };
+
+fn command(change: SchemaChange) -> Command {
+    let changes = vec![change];
+    Command::ChangeSchemas(ChangeSchemas { changes })
+}
+
+fn without_id(image: &Image, text: &str) -> RegisterSchema {
+    RegisterSchema {
+        reserved_id: None,
+        ..registration(image.schemas(), "a", text)
+    }
+}
+
+/// Commits what a proposer commits before a registration, and returns that registration.
+fn prepare(image: &mut Image, text: &str) -> Command {
+    let mut register = without_id(image, text);
+    if image.needs_schema_id(&register).unwrap() {
+        let reserved = image.apply(&command(SchemaChange::ReserveNextId));
+        let Ok(Applied::SchemaIdReserved(id)) = reserved else {
+            panic!("{reserved:?}");
+        };
+        register.reserved_id = Some(id);
+    }
+    command(SchemaChange::Register(register))
+}
 
 /// Returns the schema's id.
 fn add_schema(image: &mut Image, text: &str) -> u32 {
-    let changes = vec![SchemaChange::Register(registration(
-        image.schemas(),
-        "a",
-        text,
-    ))];
-    image
-        .apply(&Command::ChangeSchemas(ChangeSchemas { changes }))
-        .unwrap();
+    let register = prepare(image, text);
+    image.apply(&register).unwrap();
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
     let version = image
         .schemas()
@@ -47,6 +67,35 @@ fn a_rebuilt_cluster_keeps_its_schemas_and_skips_the_ids_that_it_may_have_lost()
         assert_eq!(add_schema(&mut rebuilt, "first"), 1);
         assert_eq!(add_schema(&mut rebuilt, "new"), gap + 2);
     }
+}
+
+#[test]
+fn a_deposed_leaders_uncommitted_schema_has_no_id_that_its_successor_assigns() {
+    let mut committed = three_brokers();
+    let uncommitted = prepare(&mut committed, "unacknowledged");
+    let mut deposed = committed.clone();
+    deposed.apply(&uncommitted).unwrap();
+    let id = SchemaId(add_schema(&mut committed, "acknowledged"));
+    let recovered = deposed.into_recovered(BrokerId(2)).unwrap();
+    assert_eq!(recovered.schemas().schema(id), None);
+}
+
+#[cfg(feature = "planted")]
+#[test]
+fn a_schema_id_without_a_reservation_is_found() {
+    use headwater_log::planted::{self, Bug};
+    let test = a_deposed_leaders_uncommitted_schema_has_no_id_that_its_successor_assigns;
+    planted::assert_found(Bug::SchemaIdUnreserved, test);
+}
+
+#[test]
+fn a_refused_schema_needs_no_reservation() {
+    let image = three_brokers();
+    let refusal = image.needs_schema_id(&without_id(&image, ""));
+    assert!(
+        matches!(&refusal, Err(Rejected::Schema(it)) if it.kind == SchemaErrorKind::InvalidSchema),
+        "{refusal:?}"
+    );
 }
 
 #[test]

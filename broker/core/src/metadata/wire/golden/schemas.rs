@@ -25,7 +25,11 @@ fn changes() -> Vec<SchemaChange> {
         ..content("order")
     };
     vec![
-        SchemaChange::Register(registration(&Schemas::default(), "shop.money", "money")),
+        SchemaChange::ReserveNextId,
+        SchemaChange::Register(RegisterSchema {
+            reserved_id: Some(SchemaId(100_001)),
+            ..registration(&Schemas::default(), "shop.money", "money")
+        }),
         SchemaChange::ReserveIds {
             last_id: SchemaId(200_007),
         },
