@@ -1,15 +1,24 @@
 //! The stored data from feature level 13 on. Each fixture has four parts. `bucket` is the tier. `broker`
 //! was restored from it to a point in time. `drill` is a test restore from that broker's objects,
 //! and has never started. `untiered` is an unrelated broker without a tier. Level 14 adds
-//! `ordered`, a broker with an ordered queue, and `registry`, one with schemas.
+//! further brokers without a tier. The module of each one describes it.
 
+mod clock;
+mod group_records;
+mod linked_directory;
+mod loss;
 mod ordered_queue;
 mod registry;
+mod restored;
+mod reversal;
+mod schema;
+mod standby;
 mod untiered;
 mod write;
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use headwater_api_tests::queues::delivered_offsets;
 use headwater_api_tests::transactions::{COMMIT, Committed, Till};
@@ -17,16 +26,24 @@ use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore}
 use headwater_broker::runtime::auth::Principal;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
 use headwater_core::group::GroupDescription;
-use headwater_core::metadata::LocalBackend;
+use headwater_core::metadata::{Image, LocalBackend, Topic};
+use headwater_core::names::TopicName;
 use headwater_core::node::transfer::uses_bucket;
 use headwater_log::OsDisk;
 use headwater_test_support::archive;
 use headwater_tier::recovery::{OffsetChoice, RestorePlan, ScanOptions};
-use headwater_tier::{CacheLimits, Tier};
+use headwater_tier::{CacheLimits, Store, Tier};
 use tempfile::TempDir;
 
 use super::{copy, fixture, flights, keyed_records};
 use crate::{Harness, mirror};
+
+/// Settings under which nothing expires, however old the fixture is.
+const UNTIERED_SETTINGS: [(&str, &str); 3] = [
+    ("node_name", "broker-1"),
+    ("topics.retention_time", "forever"),
+    ("groups.offsets_retention", "36500d"),
+];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restored_brokers_of_level_13_open_and_their_bucket_restores() {
@@ -34,30 +51,15 @@ async fn restored_brokers_of_level_13_open_and_their_bucket_restores() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn restored_brokers_of_level_14_open_with_their_gaps_and_findings() {
-    let root = fixture("data-0.3-level-14");
-    let dir = copy_of(&root.path().join("broker"));
-    let metadata = LocalBackend::open(Arc::new(OsDisk::open(dir.path()).unwrap())).unwrap();
-    let image = metadata.image();
-    let kept = image.topics().find(|it| it.name.as_str() == "default/kept");
-    let kept = kept.unwrap();
-    for partition in kept.partitions.iter() {
-        let starts = partition.gaps().map(|gap| gap.start.get());
-        assert_eq!(Vec::from_iter(starts), [20]);
-    }
-    assert_eq!(image.recorded_findings(Some(kept.id)).len(), 2);
-    verify(root.path()).await;
-    ordered_queue::verify(root.path()).await;
-    registry::verify(root.path()).await;
+async fn brokers_of_level_14_open_with_all_their_new_data() {
+    verify_level_14(fixture("data-0.3-level-14").path()).await;
 }
 
 /// Also saves the fixture, if `HEADWATER_FIXTURE` names an archive that does not exist.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_fixture_can_be_written_again() {
     let written = write::write().await;
-    verify(copy_of(written.path()).path()).await;
-    ordered_queue::verify(written.path()).await;
-    registry::verify(written.path()).await;
+    verify_level_14(copy_of(written.path()).path()).await;
     if let Some(target) = std::env::var_os("HEADWATER_FIXTURE") {
         archive::pack(written.path(), target.as_ref());
     }
@@ -67,6 +69,25 @@ fn copy_of(source: &Path) -> TempDir {
     let dir = tempfile::tempdir().unwrap();
     copy(source, dir.path());
     dir
+}
+
+fn now_ms() -> i64 {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64
+}
+
+fn open_metadata(data_dir: &Path) -> LocalBackend {
+    LocalBackend::open(Arc::new(OsDisk::open(data_dir).unwrap())).unwrap()
+}
+
+fn topic<'a>(image: &'a Image, name: &str) -> &'a Topic {
+    let name = TopicName::parse(name, "default").unwrap();
+    image.topic(&name).unwrap()
+}
+
+fn open_store(root: &Path) -> Arc<dyn Store> {
+    let options = StoreOptions::default();
+    let metrics = StoreMetrics::default();
+    store::open(&bucket_url(root), None, root, &options, &metrics).unwrap()
 }
 
 fn bucket_url(root: &Path) -> String {
@@ -103,6 +124,21 @@ async fn describe(harness: &Harness, name: &str) -> GroupDescription {
     described.unwrap()
 }
 
+async fn verify_level_14(root: &Path) {
+    // This comes first, because `verify` starts brokers that write to the bucket.
+    restored::verify(root).await;
+    tokio::join!(
+        Box::pin(verify(root)),
+        Box::pin(ordered_queue::verify(root)),
+        Box::pin(registry::verify(root)),
+        Box::pin(clock::verify(root)),
+        Box::pin(loss::verify(root)),
+        Box::pin(linked_directory::verify(root)),
+        Box::pin(standby::verify(root)),
+        Box::pin(reversal::verify(root)),
+    );
+}
+
 async fn verify(root: &Path) {
     verify_bucket(root).await;
     verify_broker(root, "drill", &["tiered commit"], 1).await;
@@ -125,14 +161,11 @@ async fn verify_bucket(root: &Path) {
     repeated.sort_unstable();
     assert_eq!(repeated, [("default/billing", 1, 2), ("default/q", 17, 17)]);
 
-    let options = StoreOptions::default();
-    let metrics = StoreMetrics::default();
-    let store = store::open(&bucket_url(root), None, root, &options, &metrics).unwrap();
     let cache = CacheLimits {
         chunk_bytes: 1 << 20,
         meta_bytes: 1 << 20,
     };
-    let tier = Tier::new(store, report.cluster_id, cache);
+    let tier = Tier::new(open_store(root), report.cluster_id, cache);
     let lineage = tier.lineage(report.cluster_id).await.unwrap().unwrap();
     assert!(lineage.predecessors.contains_key(&lineage.parent.unwrap()));
     assert!(lineage.parameters.until_ms.is_some());
@@ -149,9 +182,7 @@ async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset
     let dir = copy_of(&root.join(name));
     // Check the pause before starting the broker, because a start ends a pause whose time has
     // passed.
-    let metadata = LocalBackend::open(Arc::new(OsDisk::open(dir.path()).unwrap())).unwrap();
-    assert!(metadata.image().is_cleanup_paused());
-    drop(metadata);
+    assert!(open_metadata(dir.path()).image().is_cleanup_paused());
 
     let mut harness = Harness::start_on(dir, &settings(&bucket_url(root))).await;
     let kept = [

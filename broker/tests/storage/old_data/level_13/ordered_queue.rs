@@ -9,15 +9,9 @@ use headwater_proto::v1;
 use headwater_proto::v1::DeliveryOutcome::{Accept, Release};
 use headwater_record::DELIVER_AT_HEADER;
 
-use super::{copy, copy_of};
+use super::{UNTIERED_SETTINGS, copy, copy_of};
 use crate::{Harness, record};
 
-/// Settings under which nothing expires, however old the fixture is.
-const SETTINGS: [(&str, &str); 3] = [
-    ("node_name", "broker-1"),
-    ("topics.retention_time", "forever"),
-    ("groups.offsets_retention", "36500d"),
-];
 const BROKER_DIR: &str = "ordered";
 /// The file with the locked record's receipt.
 const RECEIPT_FILE: &str = "ordered-receipt";
@@ -42,7 +36,7 @@ async fn produce(harness: &mut Harness, key: &'static str, headers: Vec<v1::Head
 }
 
 pub(super) async fn write(root: &Path) {
-    let mut harness = Harness::start_with(&SETTINGS).await;
+    let mut harness = Harness::start_with(&UNTIERED_SETTINGS).await;
     harness.create_q(1).await;
     let settings = message!(QueueSettings {
         order: v1::QueueOrder::Key,
@@ -73,7 +67,7 @@ pub(super) async fn write(root: &Path) {
 }
 
 pub(super) async fn verify(root: &Path) {
-    let mut harness = Harness::start_on(copy_of(&root.join(BROKER_DIR)), &SETTINGS).await;
+    let mut harness = Harness::start_on(copy_of(&root.join(BROKER_DIR)), &UNTIERED_SETTINGS).await;
     produce(&mut harness, "new", Vec::new()).await;
     assert_eq!(
         delivered_offsets(&harness.process("q", 1, Accept).await),

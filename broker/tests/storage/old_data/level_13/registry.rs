@@ -1,10 +1,12 @@
 //! Writes and verifies `registry`, the fixture's broker with schemas from feature level 14 on. It has
-//! all three formats, a reference, a soft-deleted version, a tombstone, an imported id, every
-//! setting of the registry, and a validated topic.
+//! all three formats, a reference, a soft-deleted version, a tombstone, an imported id, reserved
+//! ids, every setting of the registry, and a validated topic.
 
 use std::path::Path;
 
 use headwater_api_tests::registry::{LISTEN, avro};
+use headwater_broker::runtime::auth::Principal;
+use headwater_core::schemas::SchemaId;
 use headwater_proto::v1;
 use prost_types::FieldMask;
 use serde_json::{Value, json};
@@ -19,6 +21,7 @@ const SETTINGS: [(&str, &str); 3] = [
 ];
 const BROKER_DIR: &str = "registry";
 const IMPORTED_ID: u32 = 500;
+const LAST_RESERVED_ID: u32 = 900;
 
 /// The subjects and their schemas, in the order of their ids.
 fn schemas() -> [(&'static str, Value); 5] {
@@ -57,7 +60,7 @@ pub(super) async fn write(root: &Path) {
     ] {
         assert_eq!(registry.delete(path).await.json(), json!([1]));
     }
-    let level = json!({"compatibility": "FULL"});
+    let level = json!({"compatibility": "FULL", "normalize": false});
     assert_eq!(registry.put("/config/t-value", &level).await.json(), level);
 
     let global = json!({"compatibility": "FORWARD", "normalize": true});
@@ -69,6 +72,13 @@ pub(super) async fn write(root: &Path) {
     let mut imported = avro(&["imported"]);
     imported["id"] = json!(IMPORTED_ID);
     assert_eq!(registry.register("imported", &imported).await, IMPORTED_ID);
+    let broker = harness.broker.facade();
+    broker
+        .reserve_schema_ids(&Principal::local(), SchemaId(LAST_RESERVED_ID))
+        .await
+        .unwrap();
+    let read_only = json!({"mode": "READONLY"});
+    assert_eq!(registry.put("/mode", &read_only).await.json(), read_only);
 
     harness.create("t", 1).await;
     let settings = ["key_validation", "value_validation", "validation_action"];
@@ -106,6 +116,7 @@ pub(super) async fn verify(root: &Path) {
     assert_eq!(registry.get("/schemas/ids/5").await.error(), (404, 40403));
     let config = registry.get("/config/t-value").await.json();
     assert_eq!(config["compatibilityLevel"], "FULL");
+    assert_eq!(config["normalize"], false);
     let global = json!({"compatibilityLevel": "FORWARD", "normalize": true});
     assert_eq!(registry.get("/config").await.json(), global);
     assert_eq!(
@@ -114,10 +125,15 @@ pub(super) async fn verify(root: &Path) {
     );
     let imported = registry.get("/subjects/imported/versions/1").await.json();
     assert_eq!(imported["id"], IMPORTED_ID);
+    assert_eq!(registry.get("/mode").await.json()["mode"], "READONLY");
+    let writable = json!({"mode": "READWRITE"});
+    assert_eq!(registry.put("/mode", &writable).await.json(), writable);
     // A schema keeps its id only if this version computes the stored fingerprint.
     for (id, (subject, schema)) in (1..).zip(schemas()) {
         assert_eq!(registry.register(subject, &schema).await, id, "{subject}");
     }
+    let new_id = registry.register("new", &avro(&["new"])).await;
+    assert_eq!(new_id, LAST_RESERVED_ID + 1);
 
     harness.produce("t", 0, &["\0\0\0\0\x01a"]).await;
     let unframed = message!(ProduceRequest {

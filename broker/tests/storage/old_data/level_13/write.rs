@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use headwater_api_tests::transactions::{ABORT, COMMIT, Till};
 use headwater_broker::config::Settings;
@@ -12,7 +12,10 @@ use headwater_proto::v1::DeliveryOutcome::{Accept, Reject, Release};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
-use super::{bucket_url, copy, flights, ordered_queue, preview, registry, settings, untiered};
+use super::{
+    bucket_url, clock, copy, flights, linked_directory, loss, now_ms, ordered_queue, preview,
+    registry, schema, settings, standby, untiered,
+};
 use crate::{Harness, mirror, record};
 
 const WAIT: Wait = Wait::seconds(120).every_ms(100);
@@ -20,7 +23,25 @@ const WAIT: Wait = Wait::seconds(120).every_ms(100);
 pub(super) async fn write() -> TempDir {
     let fixture = tempfile::tempdir().unwrap();
     let root = fixture.path();
-    let url = bucket_url(fixture.path());
+    let untiered_dir = root.join("untiered");
+    // The parts mostly wait for the brokers' timers, so write them concurrently.
+    tokio::join!(
+        Box::pin(write_restored(root)),
+        Box::pin(untiered::write(&untiered_dir)),
+        Box::pin(ordered_queue::write(root)),
+        Box::pin(registry::write(root)),
+        Box::pin(clock::write(root)),
+        Box::pin(loss::write(root)),
+        Box::pin(linked_directory::write(root)),
+        Box::pin(standby::write(root)),
+    );
+    prune(root);
+    fixture
+}
+
+/// Writes `bucket`, `broker` and `drill`.
+async fn write_restored(root: &Path) {
+    let url = bucket_url(root);
     let until_ms = Some(write_lost_cluster(root).await);
 
     let dir = tempfile::tempdir().unwrap();
@@ -47,17 +68,13 @@ pub(super) async fn write() -> TempDir {
     })
     .await
     .unwrap();
-    untiered::write(&root.join("untiered")).await;
-    ordered_queue::write(root).await;
-    registry::write(root).await;
-    prune(root);
-    fixture
 }
 
 /// Leaves a cluster in the bucket, and returns a time just before its last record.
 async fn write_lost_cluster(root: &Path) -> i64 {
     let url = bucket_url(root);
     let mut harness = Harness::start_with(&settings(&url)).await;
+    schema::register(&harness).await;
     write_compacted_topic(&mut harness).await;
     harness.create("kept", 2).await;
     for (partition, values) in (0..).zip(flights(40).chunks(20)) {
@@ -68,7 +85,6 @@ async fn write_lost_cluster(root: &Path) -> i64 {
     start_queue(&harness).await;
     harness.create("t", 1).await;
     write_transactions(&harness, root, "tiered", 1).await;
-    let now_ms = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
     let until_ms = now_ms();
     WAIT.until("the clock advances", async || now_ms() > until_ms + 1)
         .await;

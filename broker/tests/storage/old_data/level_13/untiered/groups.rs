@@ -1,7 +1,6 @@
 //! The fixture's group data: for each of Kafka's group protocols, a member that has a rack; and an
 //! offset in a topic that its group no longer consumes.
 
-use std::fs;
 use std::path::Path;
 
 use headwater_api_tests::classic_groups::join_billing;
@@ -11,27 +10,13 @@ use headwater_core::group::{Client, MemberId, Request};
 use headwater_core::ids::TopicId;
 use headwater_core::names::TopicName;
 use headwater_wait::Wait;
-use prost::Message;
 
 use crate::Harness;
-use crate::old_data::level_13::describe;
+use crate::old_data::level_13::{describe, group_records};
 
 const WAIT: Wait = Wait::seconds(120).every_ms(100);
 /// Outlasts the test, in which no member sends a heartbeat.
 const SESSION_TIMEOUT_MS: u32 = 1_800_000;
-
-/// The part of a stored group record that no API shows.
-#[derive(Message)]
-struct Record {
-    #[prost(message, optional, tag = "7")]
-    topic_offsets: Option<TopicOffsets>,
-}
-
-#[derive(Message)]
-struct TopicOffsets {
-    #[prost(int64, optional, tag = "4")]
-    abandoned_since_ms: Option<i64>,
-}
 
 fn client_in(rack: &str) -> Client {
     Client {
@@ -87,15 +72,7 @@ pub(super) async fn verify(harness: &Harness, stored: &Path) {
 }
 
 fn has_abandoned_topic(data_dir: &Path, groups_topic: TopicId) -> bool {
-    let list = |dir: &Path| fs::read_dir(dir).unwrap().map(|it| it.unwrap().path());
-    let partitions = list(&data_dir.join(format!("topics/{groups_topic}")));
-    let files = partitions.filter(|it| it.is_dir()).flat_map(|it| list(&it));
-    let segments = files.filter(|it| it.extension().is_some_and(|it| it == "log"));
-    segments
-        .flat_map(|it| {
-            headwater_record::batches(fs::read(it).unwrap().into()).map_while(Result::ok)
-        })
-        .flat_map(|batch| batch.records(usize::MAX).unwrap())
-        .filter_map(|it| Record::decode(it.record.value?).unwrap().topic_offsets)
+    group_records::read(data_dir, groups_topic)
+        .filter_map(|it| it.topic_offsets)
         .any(|it| it.abandoned_since_ms.is_some())
 }
