@@ -74,6 +74,7 @@ fn remedy_for(obstacle: Obstacle) -> &'static str {
             "bring its partitions in sync, and use a tier that all brokers reach; or grow this broker's volume"
         }
         Obstacle::Space => "grow the volumes, add a broker, or shorten retention",
+        Obstacle::Quota => "raise that tenant's storage quota, or grow this broker's volume",
         Obstacle::Size => {
             "grow this broker's volume, or shorten the retention of its largest topics; more partitions would spread their new records"
         }

@@ -22,7 +22,7 @@ use headwater_log::PartitionKey;
 
 pub use self::balance::{
     BalancePolicy, Balancer, BalancerConfig, BalancerStatus, BrokerCost, Cost, DiskUse, Imbalance,
-    LoadReport, LoadReports, Loads, Obstacle, Pause, ReplicaLoad, UnknownLoad, Usage,
+    LoadReport, LoadReports, Loads, Obstacle, Pause, ReplicaLoad, StorageQuota, UnknownLoad, Usage,
     rebalance_by_load,
 };
 pub use self::copies::{Copies, LogCopy};

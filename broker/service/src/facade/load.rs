@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{GAPS_LEVEL, Image, Topic};
-use headwater_core::placement::{BalancePolicy, LoadReport, LoadReports, ReplicaLoad};
+use headwater_core::placement::{
+    BalancePolicy, LoadReport, LoadReports, ReplicaLoad, StorageQuota,
+};
+use headwater_core::security::QuotaKind;
 
 use super::Broker;
 use super::leader_traffic::Counters;
@@ -98,7 +101,14 @@ impl Broker {
     pub(super) fn balance_policy(&self, image: &Image) -> BalancePolicy {
         let is_pinned = |topic: &&Topic| self.check_tier_is_shared("replicas", topic).is_err();
         let pinned = image.all_topics().filter(is_pinned);
+        let quota = |(namespace, bytes)| {
+            let topics = image.topics_of(namespace, self.default_namespace());
+            let topics = topics.map(|topic| topic.id).collect();
+            StorageQuota { bytes, topics }
+        };
+        let quotas = image.security().namespace_quotas(QuotaKind::StorageBytes);
         BalancePolicy {
+            storage_quotas: quotas.map(quota).collect(),
             threshold_percent: self.settings.balance.threshold_percent,
             pinned_topics: pinned.map(|topic| topic.id).collect(),
             ..BalancePolicy::default()

@@ -26,6 +26,8 @@ pub enum Obstacle {
     Immovable,
     /// The target would be nearly full, or exceed its limit of replicas.
     Space,
+    /// A tenant would be near its storage quota on the target.
+    Quota,
     /// The target would be about as full as the source was, or fuller.
     Size,
 }
@@ -66,6 +68,7 @@ impl fmt::Display for Obstacle {
                 "its partitions are out of sync, damaged or in a tier that other brokers cannot read"
             }
             Obstacle::Space => "the emptier brokers have no space for its replicas",
+            Obstacle::Quota => "its replicas would take a tenant near its storage quota on the emptier brokers",
             Obstacle::Size => "its replicas are so large that a move would overload another broker",
         })
     }

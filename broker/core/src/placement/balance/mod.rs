@@ -9,6 +9,7 @@ mod distribution;
 mod imbalance;
 mod load;
 mod planner;
+mod quotas;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +22,7 @@ pub use self::cost::{BrokerCost, Cost, Usage};
 pub use self::imbalance::{Imbalance, Obstacle};
 pub use self::load::{DiskUse, LoadReport, LoadReports, Loads, ReplicaLoad, UnknownLoad};
 use self::planner::{Budget, Goal, Planner};
+pub use self::quotas::StorageQuota;
 use super::PlannedOperation;
 use super::operation::Draft;
 use crate::ids::TopicId;
@@ -38,6 +40,7 @@ pub struct BalancePolicy {
     pub idle_bytes_per_second: u64,
     /// The replicas of these topics stay on their brokers. They still count as load.
     pub pinned_topics: BTreeSet<TopicId>,
+    pub storage_quotas: Vec<StorageQuota>,
 }
 
 impl Default for BalancePolicy {
@@ -47,6 +50,7 @@ impl Default for BalancePolicy {
             empty_bytes: 1 << 20,
             idle_bytes_per_second: 16 << 10,
             pinned_topics: BTreeSet::new(),
+            storage_quotas: Vec::new(),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::distribution::{Distribution, Metric};
+use super::quotas::QuotaUse;
 use super::{BalancePolicy, Loads, Obstacle, ReplicaLoad};
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::BROKER_PARTITIONS_MAX;
@@ -75,6 +76,7 @@ pub(super) struct Planner<'a> {
     full_brokers: BTreeSet<BrokerId>,
     /// A replica that leaves frees nothing here, because its files stay until its move completes.
     spaces: BTreeMap<BrokerId, Space>,
+    quota_use: QuotaUse,
     budget: Budget,
     copied: Budget,
     change_count: usize,
@@ -117,6 +119,7 @@ impl<'a> Planner<'a> {
             layout,
             full_brokers: full_brokers.map(|broker| broker.id).collect(),
             spaces: spaces(image, loads),
+            quota_use: QuotaUse::new(image, loads, &policy.storage_quotas),
             budget,
             copied: Budget { moves: 0, bytes: 0 },
             change_count: 0,
@@ -208,7 +211,9 @@ impl<'a> Planner<'a> {
         let is_movable = !is_pinned && state.can_move(entry, Some(from));
         require(is_movable, Obstacle::Immovable)?;
         let fits = |space: &Space| space.bytes > state.load.size_bytes && space.replica_count > 0;
-        require(self.spaces.get(&to).is_some_and(fits), Obstacle::Space)
+        require(self.spaces.get(&to).is_some_and(fits), Obstacle::Space)?;
+        let fits_quotas = self.quota_use.fits(entry.key, to, state.load.size_bytes);
+        require(fits_quotas, Obstacle::Quota)
     }
 
     /// Returns how many other replicas share the moved replica's rack, before and after the move.
@@ -265,6 +270,9 @@ impl<'a> Planner<'a> {
         for transfer in transfers {
             if let Some(space) = self.spaces.get_mut(&transfer.to) {
                 space.take(size(transfer));
+            }
+            if let Some(entry) = self.layout.partitions.get(transfer.index) {
+                self.quota_use.add(entry.key, transfer.to, size(transfer));
             }
         }
         Ok(())

@@ -88,6 +88,19 @@ fn assert_stuck(cluster: &Cluster, obstacle: Obstacle) {
 }
 
 #[test]
+fn moves_leave_a_fifth_of_a_tenants_storage_quota_unused() {
+    let mut cluster = Cluster::new(2);
+    let tenants = [cluster.add(20, &[1], GIB), cluster.add(2, &[2], GIB)];
+    cluster.policy.storage_quotas = vec![StorageQuota {
+        bytes: 10 * GIB,
+        topics: tenants.iter().map(|it| TopicId(it[0].topic)).collect(),
+    }];
+    cluster.rebalance();
+    assert_eq!(cluster.disk_bytes(), [14 * GIB, 8 * GIB]);
+    assert_stuck(&cluster, Obstacle::Quota);
+}
+
+#[test]
 fn a_partition_that_would_only_move_the_problem_stays() {
     let mut cluster = Cluster::new(2);
     cluster.add(2, &[1], 50 * GIB);
