@@ -60,7 +60,7 @@ impl Schemas {
         vec![self.revision().0, rules.0, self.last_id().0.into()]
     }
 
-    /// Returns an unconfirmed page. It shows what the reader could also get from the REST API.
+    /// Returns an unconfirmed page. It shows only schemas that the reader could also get from the REST API.
     pub fn page(
         &self,
         read: &ReadSchemas,
@@ -117,20 +117,23 @@ impl Schemas {
     }
 
     /// Of a subject that it may not read, the reader gets the versions that its schemas reference.
+    /// It also gets the level and the mode, because its copy must protect those versions alike.
     fn readable_part(&self, subject: &Subject, may_read: &dyn Fn(&str) -> bool) -> Option<Subject> {
         let mut part = Subject {
             versions: subject.versions.clone(),
             ..Subject::named(&subject.name, &subject.tenant)
         };
-        if may_read(&subject.name) {
-            part.compatibility = subject.compatibility;
-            part.mode = subject.mode;
-        } else {
+        if !may_read(&subject.name) {
             part.versions.retain(|version: &SubjectVersion| {
                 self.referrers(&subject.name, *version)
                     .any(|it| self.is_readable(it.id, may_read))
             });
+            if part.versions.is_empty() {
+                return None;
+            }
         }
+        part.compatibility = subject.compatibility;
+        part.mode = subject.mode;
         (!part.is_empty()).then_some(part)
     }
 }

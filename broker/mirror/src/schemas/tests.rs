@@ -269,12 +269,22 @@ fn a_login_gets_its_subjects_with_their_references_and_hidden_ones_are_not_delet
     register(&mut primary, "money", "cents", None);
     register(&mut primary, "money", "decimal", None);
     register(&mut primary, "orders", "order", Some("money"));
+    for subject in ["money", "unreferenced"] {
+        let set_level = SchemaChange::SetCompatibility {
+            subject: Some(subject.to_owned()),
+            tenant: "default".to_owned(),
+            level: Some(Compatibility::Full),
+        };
+        change(&mut primary, set_level);
+    }
     let only_orders = |name: &str| name == "orders";
     let mut standby = Schemas::default();
     assert_eq!(
         copy_as(&standby_of_primary(), &only_orders, &primary, &mut standby),
         NONE
     );
+    assert_eq!(standby.compatibility(Some("money")), Compatibility::Full);
+    assert_eq!(standby.subject("unreferenced"), None);
     assert_eq!(versions(&standby, "money"), [(1, 1, false)]);
     assert_eq!(
         Vec::from_iter(list(&primary, &only_orders).0.hidden_ids),
