@@ -3,6 +3,8 @@
 //! `shop/x` is group `x` of namespace `shop`. A group of the default namespace has its plain name,
 //! with a leading slash if the name contains one: `x`, `/shop/x`.
 
+use headwater_core::names::{NameFilter, matches_pattern};
+
 /// A client opts in to qualified group ids by sending this client id in its first `ApiVersions`
 /// request. On that connection, the APIs that read groups then use qualified ids.
 pub const OPT_IN_CLIENT_ID: &str = "headwater-mirror.qualified-group-ids";
@@ -39,9 +41,35 @@ pub fn display_name(id: &str) -> &str {
     id.strip_prefix('/').unwrap_or(id)
 }
 
+/// Whether a mirror's patterns select the group with this qualified id.
+///
+/// A tenant's groups are `bank/x` for the SDKs and `bank.x` for Kafka clients, so an included
+/// pattern takes a slash and a dot as equal. An excluded one does not, so that it omits no group
+/// that it does not name.
+pub fn is_selected(filter: &NameFilter, id: &str) -> bool {
+    let name = display_name(id);
+    let dotted = name.replace('/', ".");
+    let includes = |pattern: &String| matches_pattern(&pattern.replace('/', "."), &dotted);
+    let excludes = |pattern: &String| matches_pattern(pattern, name);
+    filter.include.iter().any(includes) && !filter.exclude.iter().any(excludes)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_tenants_pattern_includes_both_spellings_and_excludes_one() {
+        for pattern in ["bank.*", "bank/*"] {
+            let filter = NameFilter {
+                include: vec![pattern.to_owned()],
+                exclude: vec!["bank.tmp".to_owned()],
+            };
+            let ids = ["bank/x", "bank.x", "bank/tmp", "bank.tmp", "bankx"];
+            let selected = ids.map(|id| is_selected(&filter, id));
+            assert_eq!(selected, [true, true, true, false, false], "{pattern}");
+        }
+    }
 
     #[test]
     fn no_name_changes_its_namespace() {

@@ -149,7 +149,7 @@ pub async fn select_groups(
         return Ok(Selection::default());
     }
     let mut ids = source.groups().await?;
-    ids.retain(|id| filter.matches(group_id::display_name(id)));
+    ids.retain(|id| group_id::is_selected(filter, id));
     let cause = match source.check_group_visibility().await {
         Ok(()) => return Ok(Selection { ids, doubt: None }),
         Err(error @ SourceError::Unavailable(_)) => return Err(error),

@@ -16,7 +16,9 @@ use headwater_core::names::GroupKey;
 pub(crate) use self::carry::{carry, lower_to_ends};
 pub(crate) use self::copy::Scope;
 pub(crate) use self::local::LocalQueue;
-pub(crate) use self::settings::{changed_settings, dead_letter_topic};
+pub(crate) use self::settings::{
+    changed_settings, dead_letter_topic, has_dead_letter_topic, has_placeholder_settings,
+};
 use crate::controller::Context;
 use crate::error::MirrorError;
 use crate::group_id;
@@ -41,7 +43,7 @@ impl SourceQueues {
             return Ok(SourceQueues(queues));
         }
         let mut ids = context.source.queue_ids().await?;
-        ids.retain(|id| filter.matches(group_id::display_name(id)));
+        ids.retain(|id| group_id::is_selected(filter, id));
         let mut bytes = 0;
         for ids in ids.chunks(NAMES_PER_REQUEST_MAX) {
             let results = context.source.queues(ids).await?;

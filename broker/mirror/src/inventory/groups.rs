@@ -148,7 +148,7 @@ async fn read_selected(
 ) -> Result<LocalGroups, MirrorError> {
     let is_selected = |key: &_| {
         let id = local::id_of(host, key);
-        mirror.config.groups.matches(group_id::display_name(&id))
+        group_id::is_selected(&mirror.config.groups, &id)
     };
     local::read(host, &comparison.topic_ids(), is_selected).await
 }

@@ -13,8 +13,8 @@ use crate::group_id::display_name;
 use crate::limits::CONCURRENT_COMMITS_MAX;
 use crate::links::Linked;
 use crate::queues::{
-    LocalQueue, OtherTopic, SourceQueues, Topics, changed_settings, dead_letter_topic, local_key,
-    redrive_key,
+    LocalQueue, OtherTopic, SourceQueues, Topics, changed_settings, dead_letter_topic,
+    has_dead_letter_topic, local_key, redrive_key,
 };
 use crate::source::{SourceMetadata, SourceQueue};
 
@@ -138,15 +138,14 @@ async fn compare(
             "waits for the first copy of its dead-letter topic {name}"
         )));
     }
-    let image = host.image();
-    let local_name = image.resolve_kafka_name(&name, host.default_namespace(), |_| false);
-    let local = local_name.ok().and_then(|it| image.topic(&it));
-    // A copy has its source's setting, so only a topic that was created here can differ in it.
-    let is_usable = local.is_some_and(|it| it.link.is_some() || it.config.accepts_dead_letters());
-    Ok((!is_usable && metadata.topics.contains_key(&name)).then(|| {
+    let remedy = if metadata.topics.contains_key(&name) {
+        "include that topic in the mirror"
+    } else {
+        "the source does not list it, so allow the mirror's login to read it"
+    };
+    Ok((!has_dead_letter_topic(host, &name)).then(|| {
         format!(
-            "lacks its dead-letter topic {name}; include that topic in the mirror, or create it \
-             here with the setting {}=true",
+            "lacks its dead-letter topic {name}; {remedy}, or create it here with the setting {}=true",
             TopicConfig::DEAD_LETTERS_KEY
         )
     }))

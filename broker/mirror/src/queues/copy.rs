@@ -12,8 +12,10 @@ use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
+use super::settings::placeholder_settings;
 use super::{
-    LocalQueue, SourceQueues, Topics, changed_settings, dead_letter_topic, local_key, redrive_key,
+    LocalQueue, SourceQueues, Topics, changed_settings, dead_letter_topic, has_dead_letter_topic,
+    local_key, redrive_key,
 };
 use crate::controller::Context;
 use crate::ends::{Leaders, leaders};
@@ -124,16 +126,18 @@ impl Writer<'_> {
         // discard failed records. Copy the offsets even if that fails: a missing queue would be
         // created by its first Kafka client, at the log's end.
         let settings = self.copy_settings(&key, queue).await;
-        let dead_letters = dead_letter_topic(host, queue);
+        if settings.is_err()
+            && local.0.is_empty()
+            && let Some(alter) = placeholder_settings(host, &key)
+        {
+            host.propose(Command::AlterGroupSettings(alter)).await?;
+        }
         let mut starts = self.starts(&queue.starts)?;
         // The source counts a failed record as finished once its dead letter is written. So the
         // queue may advance only if the dead letters are copied too. Without the settings, their
         // topic is unknown.
-        let lacks_dead_letters = queue.settings.is_err()
-            || dead_letters
-                .as_ref()
-                .is_some_and(|it| self.topics.other(it).is_some());
-        if lacks_dead_letters {
+        let dead_letters = dead_letter_topic(host, queue);
+        if queue.settings.is_err() || dead_letters.is_some_and(|it| self.may_lack_letters(&it)) {
             for (partition, start) in &mut starts {
                 let log_start = self.leaders.get(partition).map(|it| it.leader.log_start);
                 let copied = local.copied(*partition, mirror.id);
@@ -145,6 +149,14 @@ impl Writer<'_> {
         self.write(&key, &local, starts).await?;
         settings?;
         self.copy_redrive_progress(id, queue).await
+    }
+
+    /// A topic that the source does not list may be hidden from the mirror's login. Creating it here
+    /// declares that its letters are not needed.
+    fn may_lack_letters(&self, topic: &str) -> bool {
+        let is_listed = self.scope.metadata.topics.contains_key(topic);
+        self.topics.other(topic).is_some()
+            || !(is_listed || has_dead_letter_topic(self.context.host, topic))
     }
 
     async fn copy_settings(&self, key: &GroupKey, queue: &SourceQueue) -> Result<(), MirrorError> {

@@ -10,13 +10,13 @@ use headwater_core::names::GroupKey;
 
 use crate::controller::Context;
 use crate::error::MirrorError;
-use crate::group_id::display_name;
+use crate::group_id::{display_name, is_selected};
 use crate::inventory::groups::{complete_list, exclusion, shell_word};
 use crate::inventory::{Item, Subject};
 use crate::limits::CONCURRENT_COMMITS_MAX;
 use crate::links::Linked;
 use crate::offsets::local::id_of;
-use crate::queues::{LocalQueue, SourceQueues};
+use crate::queues::{LocalQueue, SourceQueues, has_placeholder_settings};
 
 pub(super) struct Copies<'a> {
     context: Context<'a>,
@@ -47,7 +47,7 @@ impl<'a> Copies<'a> {
             let groups = host.local_groups().await?.into_iter();
             let queues = groups.filter(|it| it.kind == GroupKind::Queue);
             keys.extend(queues.map(|it| (id_of(host, &it.key), it.key)));
-            keys.retain(|id, _| mirror.config.groups.matches(display_name(id)));
+            keys.retain(|id, _| is_selected(&mirror.config.groups, id));
         }
         let names = topics
             .iter()
@@ -89,7 +89,13 @@ impl<'a> Copies<'a> {
 
     pub(super) async fn last_known(self) -> Result<Vec<Item>, MirrorError> {
         let item = |queue: &Positions| {
-            let detail = format!("is unknown at the source; here it resumes {}", queue.text);
+            let mut detail = format!("is unknown at the source; here it resumes {}", queue.text);
+            if has_placeholder_settings(self.context.host, &queue.key) {
+                detail += &format!(
+                    ". Its settings were never copied, so it keeps no order, and its failed records wait; set them with `headwater queue edit {} --dead-letter-topic TOPIC --order ORDER`",
+                    shell_word(queue.key.as_str())
+                );
+            }
             Item::unknown(queue.subject(), detail)
         };
         Ok(self.read().await?.iter().map(item).collect())

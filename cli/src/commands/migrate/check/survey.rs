@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::{StreamExt as _, stream};
 use headwater_core::names::NameFilter;
 use headwater_kafka_client::{GroupKind, KafkaSource};
-use headwater_mirror::group_id::display_name;
+use headwater_mirror::group_id::{display_name, is_selected};
 use headwater_mirror::limits::NAMES_PER_REQUEST_MAX;
 use headwater_mirror::source::{NodeId, Source as _, SourceError, SourcePartition, SourceTopic};
 use headwater_mirror::{select_groups, selects_topic};
@@ -162,7 +162,7 @@ impl Survey<'_> {
             Ok(groups) => groups,
             Err(error) => return self.findings.block(Check::Groups, "", error),
         };
-        groups.retain(|name, _| self.scope.groups.matches(name));
+        groups.retain(|name, _| is_selected(&self.scope.groups, name));
         self.report.group_count = selection.doubt.is_none().then_some(groups.len());
         for (name, kind) in &groups {
             rules::group(&mut self.findings, name, *kind);
@@ -179,7 +179,7 @@ impl Survey<'_> {
             errors.extend(ids.iter().zip(results.into_iter().map(Result::err)));
         }
         let mut queues = self.source.queue_ids().await?;
-        queues.retain(|id| self.scope.groups.matches(display_name(id)));
+        queues.retain(|id| is_selected(&self.scope.groups, id));
         for ids in queues.chunks(NAMES_PER_REQUEST_MAX) {
             let results = self.source.queues(ids).await?;
             errors.extend(ids.iter().zip(results.into_iter().map(Result::err)));
