@@ -92,6 +92,11 @@ pub async fn plan(
     if plan.step == Step::Keep && is_empty && is_successor {
         return Ok(finished(Step::Skip));
     }
+    if plan.step == Step::Replace {
+        // A reversal plans all topics first, so a refusal here precedes its first change.
+        let replacement = replacement_of(host, topic, promoted_ends);
+        image.check_replacement(id, replacement, host.default_namespace())?;
+    }
     Ok(plan)
 }
 
@@ -118,10 +123,7 @@ pub async fn replace(
     if let Some(objection) = objection(&plan, saved) {
         return Err(invalid("topic", topic.name.as_str(), &objection));
     }
-    let replacement = Replacement {
-        successor: host.new_topic_id(),
-        shared_ends: shared_ends(topic, promoted_ends),
-    };
+    let replacement = replacement_of(host, topic, promoted_ends);
     let change = MirrorChange::ReplaceTopic(ReplaceTopic {
         id,
         expected_revision: saved.revision,
@@ -131,6 +133,13 @@ pub async fn replace(
     });
     host.propose(mirror.command(change)).await?;
     queues::carry(host, id, &replacement).await
+}
+
+fn replacement_of(host: &dyn Host, topic: &Topic, promoted_ends: &[Offset]) -> Replacement {
+    Replacement {
+        successor: host.new_topic_id(),
+        shared_ends: shared_ends(topic, promoted_ends),
+    }
 }
 
 /// Asks the topic's leaders for their logs' ends, and compares those with `promoted_ends`.

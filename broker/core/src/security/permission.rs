@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::ops::ControlFlow;
 
 use super::{
     Account, Action, Identity, Owner, PrincipalName, Proof, Resource, ResourceKind, Rule, Security,
@@ -51,11 +52,9 @@ impl Security {
         resource: Resource<'_>,
         default_namespace: &str,
     ) -> Permission<'a> {
-        let default = match identity.proof {
-            Proof::Secret => return Permission::Secret,
-            Proof::None if self.is_login_required() => return Permission::NoRule,
-            Proof::None => Permission::Open,
-            _ => Permission::NoRule,
+        let default = match self.default_permission(identity) {
+            ControlFlow::Break(permission) => return permission,
+            ControlFlow::Continue(default) => default,
         };
         if self.accounts.is_empty() {
             return default;
@@ -75,6 +74,43 @@ impl Security {
                 self.decide(identity, action, Resource::Cluster, default_namespace)
             }
             _ => permission,
+        }
+    }
+
+    /// Like [`Security::decide`], for every name that a topic could have.
+    pub fn decide_for_all_topics<'a>(
+        &'a self,
+        identity: &'a Identity,
+        action: Action,
+    ) -> Permission<'a> {
+        let mut permission = match self.default_permission(identity) {
+            ControlFlow::Break(permission) => return permission,
+            ControlFlow::Continue(default) => default,
+        };
+        for (principal, account) in self.accounts_of(identity) {
+            let rules = account.rules.iter().map(|(rule, _)| rule);
+            for rule in rules.filter(|it| it.kind == ResourceKind::Topic && it.covers(action)) {
+                if rule.is_deny {
+                    return Permission::Rule(principal, rule);
+                }
+                if rule.matches_every_name() {
+                    permission = Permission::Rule(principal, rule);
+                }
+            }
+        }
+        permission
+    }
+
+    /// Returns the permission without a matching rule. It breaks if no rule can change that.
+    fn default_permission(
+        &self,
+        identity: &Identity,
+    ) -> ControlFlow<Permission<'static>, Permission<'static>> {
+        match identity.proof {
+            Proof::Secret => ControlFlow::Break(Permission::Secret),
+            Proof::None if self.is_login_required() => ControlFlow::Break(Permission::NoRule),
+            Proof::None => ControlFlow::Continue(Permission::Open),
+            _ => ControlFlow::Continue(Permission::NoRule),
         }
     }
 

@@ -6,6 +6,7 @@ mod in_doubt;
 mod limits;
 mod namespaces;
 mod open_transactions;
+mod permissions;
 mod promotion;
 mod queues;
 mod requests;

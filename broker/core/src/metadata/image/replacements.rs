@@ -6,9 +6,12 @@ use headwater_record::LeaderEpoch;
 
 use super::Image;
 use super::brokers::invalid;
+use crate::ids::TopicId;
 use crate::limits::COUNTER_MAX;
 use crate::metadata::replacement::replaced_name;
-use crate::metadata::{Applied, CreateTopic, DeleteTopic, Rejected, ReplaceTopic, Topic};
+use crate::metadata::{
+    Applied, CreateTopic, DeleteTopic, Rejected, ReplaceTopic, Replacement, Topic,
+};
 
 impl Image {
     /// Returns the topic that `successor` has replaced, until that topic is deleted or made writable.
@@ -16,6 +19,26 @@ impl Image {
         let topic = self.topic(&replaced_name(&successor.name, successor.id))?;
         let replacement = topic.replacement.as_deref()?;
         (replacement.successor == successor.id).then_some(topic)
+    }
+
+    /// Fails if the topic could not be replaced once it is read-only, as for a lack of brokers.
+    pub fn check_replacement(
+        &self,
+        id: TopicId,
+        replacement: Replacement,
+        default_namespace: &str,
+    ) -> Result<(), Rejected> {
+        let mut image = self.clone();
+        image.set_read_only(id, true)?;
+        let topic = image.user_topic(id)?;
+        let command = ReplaceTopic {
+            id,
+            expected_revision: topic.revision,
+            replacement,
+            default_namespace: default_namespace.to_owned(),
+            create_time_ms: topic.create_time_ms,
+        };
+        image.replace_topic(&command).map(drop)
     }
 
     pub(super) fn replace_topic(&mut self, command: &ReplaceTopic) -> Result<Applied, Rejected> {

@@ -70,7 +70,8 @@ impl Image {
         Ok(())
     }
 
-    /// Returns the topics that count against a namespace's quotas.
+    /// Returns the topics that count against a namespace's quotas. A replaced topic does not count,
+    /// because it is deleted only once its successor has been created and filled.
     pub fn topics_of(
         &self,
         namespace: &str,
@@ -84,6 +85,7 @@ impl Image {
             topics
                 .take_while(move |(name, _)| name.as_str().starts_with(&prefix))
                 .map(|(_, topic)| topic.as_ref())
+                .filter(|topic| topic.replacement.is_none())
         })
     }
 }

@@ -330,10 +330,11 @@ impl MirrorHost<'_> {
         let image = self.0.image();
         let (name, added) = match change {
             MirrorChange::CreateTopic { topic, .. } => (&topic.name, topic.partition_count),
-            MirrorChange::ReplaceTopic(replace) => match image.topic_by_id(replace.id) {
-                Some(topic) => (&topic.name, replace.replacement.shared_ends.len() as u32),
-                None => return Ok(()),
-            },
+            // The command checks the quota itself, once the replaced topic no longer counts.
+            MirrorChange::ReplaceTopic(replace) => {
+                let added = replace.replacement.shared_ends.len();
+                return self.0.check_partition_limit(added);
+            }
             MirrorChange::UpdateTopic(update) => {
                 match image.topic_by_id(update.id).zip(update.partition_count) {
                     Some((topic, count)) if count as usize > topic.partitions.len() => {

@@ -4,6 +4,7 @@ use headwater_boxed::boxed;
 use headwater_core::ids::{Revision, TopicId};
 use headwater_core::metadata::Rejected;
 use headwater_core::names::NameFilter;
+use headwater_core::security::{Permission, ResourceKind};
 use headwater_mirror::reverse::{self, Saved, Step, Uncopied};
 use headwater_proto::v1;
 use headwater_record::Offset;
@@ -32,6 +33,7 @@ impl Broker {
             exclude: config.exclude_topics,
         };
         let plan = reverse::plan(&MirrorHost(self), id, &selection, &ends).await?;
+        self.authorize_planned_step(principal, id, plan.step)?;
         let step = match plan.step {
             Step::Skip => v1::ReversalStep::Skip,
             Step::Continue => v1::ReversalStep::Continue,
@@ -50,6 +52,37 @@ impl Broker {
             stopped: plan.is_stopped,
             partitions: plan.partitions.iter().map(uncopied).collect(),
         })
+    }
+
+    /// Checks the permissions that the later calls of a reversal need, so that it does not stop
+    /// halfway. The caller plans the topics that it can list, so a hidden one would stay unsaved.
+    fn authorize_planned_step(
+        &self,
+        principal: &Principal,
+        id: TopicId,
+        step: Step,
+    ) -> Result<(), BrokerError> {
+        let (image, identity) = (self.image(), principal.identity());
+        let permission = image
+            .security()
+            .decide_for_all_topics(&identity, Action::Describe);
+        if !permission.is_allowed() {
+            return Err(BrokerError::Denied {
+                principal: principal.to_string(),
+                action: Action::Describe.name(),
+                kind: ResourceKind::Topic,
+                resource: "all topics".to_owned(),
+                has_deny_rule: matches!(permission, Permission::Rule(..)),
+            });
+        }
+        let replaced = image.topic_by_id(id).filter(|_| step == Step::Replace);
+        match replaced.map(|it| Resource::Topic(&it.name)) {
+            // `authorize` would also audit an allowed deletion, although a plan deletes nothing.
+            Some(topic) if !self.allows(principal, Action::Delete, topic) => {
+                self.authorize(principal, Action::Delete, topic)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The replaced topic is deleted later, so the caller must also be allowed to delete it.

@@ -3,7 +3,29 @@
 use headwater_broker::runtime::auth::Principal;
 use headwater_core::security::{PrincipalChange, PrincipalName, QuotaKind, SecurityChange};
 
+use super::queues::replace_at_2;
 use super::*;
+
+async fn set_quota(harness: &Harness, namespace: &str, kind: QuotaKind, limit: Option<u64>) {
+    let change = PrincipalChange::SetQuota(kind, limit);
+    let change = SecurityChange::Principal(PrincipalName::of_namespace(namespace), change);
+    let broker = harness.broker.facade();
+    let changed = broker
+        .change_security(&Principal::local(), vec![change])
+        .await;
+    changed.unwrap();
+}
+
+#[tokio::test]
+async fn a_tenant_at_its_quota_of_partitions_can_be_reversed() {
+    let (_new, sources) = start_source(&[]).await;
+    let mut old = Harness::start_with(&[sources.setting()]).await;
+    let topic_id = old.create("t", 1).await.topic_id;
+    old.produce("t", 0, &["a", "b", "uncopied"]).await;
+    set_quota(&old, "default", QuotaKind::Partitions, Some(1)).await;
+    replace_at_2(&old, &topic_id).await;
+    assert_eq!(old.values("t", 0).await, [""; 0]);
+}
 
 #[tokio::test]
 async fn topics_and_partitions_above_the_limit_are_not_created() {
@@ -28,25 +50,13 @@ async fn a_storage_quota_stops_the_copy_until_it_is_lifted() {
     source.produce("shop.t", 0, &[&"x".repeat(10_000)]).await;
     let mut copy = start_copy(&sources, &[]).await;
     await_equal(&mut source, &mut copy, "shop.t", 0).await;
-    let set_quota = async |copy: &Harness, limit| {
-        let change = PrincipalChange::SetQuota(QuotaKind::StorageBytes, limit);
-        let changes = vec![SecurityChange::Principal(
-            PrincipalName::of_namespace("shop"),
-            change,
-        )];
-        copy.broker
-            .facade()
-            .change_security(&Principal::local(), changes)
-            .await
-            .unwrap();
-    };
-    set_quota(&copy, Some(5_000)).await;
+    set_quota(&copy, "shop", QuotaKind::StorageBytes, Some(5_000)).await;
     copy.await_mirror_finding(FindingReason::TenantNearLimit)
         .await;
     source.produce("shop.t", 0, &["b"]).await;
     copy.await_problem("quota").await;
     assert_eq!(copy.values("shop.t", 0).await.len(), 1);
-    set_quota(&copy, None).await;
+    set_quota(&copy, "shop", QuotaKind::StorageBytes, None).await;
     await_equal(&mut source, &mut copy, "shop.t", 0).await;
 }
 

@@ -10,7 +10,7 @@ use super::*;
 const JOBS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 
 /// Starts a source whose queue `q` has finished the first two of [`JOBS`] in the topic `t`.
-async fn start_with_queue() -> (Harness, Sources) {
+pub(super) async fn start_with_queue() -> (Harness, Sources) {
     let (mut source, sources) = start_source(&[]).await;
     source.create_q(1).await;
     source.produce("t", 0, &JOBS).await;
@@ -18,7 +18,12 @@ async fn start_with_queue() -> (Harness, Sources) {
     (source, sources)
 }
 
-async fn await_start(harness: &Harness, namespace: &str, queue: &str, start: i64) -> v1::Queue {
+pub(super) async fn await_start(
+    harness: &Harness,
+    namespace: &str,
+    queue: &str,
+    start: i64,
+) -> v1::Queue {
     WAIT.until(&format!("{queue} starts at {start}"), async || {
         let request = message!(GetQueueRequest { namespace, queue });
         let response = harness.queues().get_queue(request).await;
@@ -214,7 +219,7 @@ async fn a_local_dead_letter_topic_counts_only_if_it_accepts_dead_letters() {
 }
 
 /// Truncates the topic `t` at offset 2, as a reversal does.
-async fn replace_at_2(old: &Harness, topic_id: &str) {
+pub(super) async fn replace_at_2(old: &Harness, topic_id: &str) {
     old.set_read_only(true).await.unwrap();
     let idle = message!(MirrorConfig {
         source: NAME,

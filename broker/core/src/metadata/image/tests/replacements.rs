@@ -9,6 +9,9 @@ use crate::metadata::wire::{Outcome, decode_command, encode_command};
 use crate::metadata::{
     Command, CopyPhase, DeleteTopic, Image, LinkState, MirrorChange, ReplaceTopic, Replacement,
 };
+use crate::security::{
+    ChangeSecurity, Owner, PrincipalChange, PrincipalName, QuotaKind, SecurityChange,
+};
 
 fn set_read_only(is_read_only: bool) -> Command {
     Command::SetReadOnly {
@@ -141,4 +144,28 @@ fn a_replaced_topic_is_deleted_only_after_its_successor_has_caught_up() {
     image.apply(&delete_replaced(&image)).unwrap();
     assert_eq!(image.topic_by_id(topic_id(1)), None);
     assert_eq!(image.topic(&name("orders")).unwrap().id, topic_id(2));
+}
+
+#[test]
+fn a_replaced_topic_counts_against_no_quota_and_a_plan_finds_an_exceeded_one() {
+    for (limit, fits) in [(3, true), (1, false)] {
+        let mut image = stopped();
+        let quota = PrincipalChange::SetQuota(QuotaKind::Partitions, Some(limit));
+        let change = SecurityChange::Principal(PrincipalName::of_namespace("default"), quota);
+        let command = Command::ChangeSecurity(ChangeSecurity {
+            owner: Owner::from_text("admin"),
+            replace: false,
+            time_ms: 0,
+            changes: vec![change],
+        });
+        image.apply(&command).unwrap();
+        let replacement = Replacement {
+            successor: topic_id(2),
+            shared_ends: vec![Offset::new(5); 2],
+        };
+        let checked = image.check_replacement(topic_id(1), replacement, "default");
+        let replaced = image.apply(&replace(&image, |_| {}));
+        assert_eq!((checked.is_ok(), replaced.is_ok()), (fits, fits));
+        assert_eq!(image.topics_of("default", "default").count(), 1);
+    }
 }
