@@ -47,7 +47,16 @@ impl Headwater {
     pub(crate) fn start_cluster_with(options: impl Fn(usize) -> BrokerOptions) -> Headwater {
         let options = (0..BROKERS).map(options).map(with_kafka_listener);
         let (brokers, secret) = headwater_e2e::start_cluster(options);
-        Headwater::from_cluster(brokers, secret)
+        let headwater = Headwater::from_cluster(brokers, secret);
+        // A broker that is still fenced would lead no partition of a new topic.
+        Wait::seconds(90)
+            .every_ms(50)
+            .until_blocking("all brokers are live", || {
+                let listed = headwater.command(&["cluster", "brokers"]).ok()?;
+                let brokers = listed["brokers"].as_array()?.iter();
+                (brokers.filter(|it| it["state"] == "live").count() == BROKERS).then_some(())
+            });
+        headwater
     }
 
     pub(crate) fn from_cluster(mut brokers: Vec<Broker>, secret: TempDir) -> Headwater {

@@ -43,16 +43,6 @@ impl Racks {
                 .into(),
             ..build.clone()
         });
-        // Wait for all brokers, because one that is still fenced would lead no partition of the
-        // topic.
-        WAIT.try_until_blocking("all brokers are live", || {
-            let listed = headwater.command(&["cluster", "brokers"]).ok()?;
-            let live = listed["brokers"]
-                .as_array()?
-                .iter()
-                .filter(|it| it["state"] == "live");
-            (live.count() == BROKERS).then_some(())
-        })?;
         let topic = Racks::TOPIC;
         headwater.broker.run(&format!(
             "topic create {topic} -p {partitions} -r 3 --tiering=false --replication-transport {transport}"
