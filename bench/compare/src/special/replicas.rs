@@ -127,7 +127,8 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
             // Only the code for TLS is still cold.
             SystemKind::Kafka if clusters.is_warm(kind) => (1, WARM_UP_FACTOR * bulk, paced),
             SystemKind::Kafka => (bench.effort.jvm_warm_up_runs, WARM_UP_FACTOR * bulk, paced),
-            _ => (1, bulk / 4, paced / 4),
+            _ if bench.has(SystemKind::Kafka) => (1, bulk / 4, paced / 4),
+            _ => (1, WARM_UP_FACTOR * bulk, paced),
         };
         for run in 1..=runs {
             let (sample, _) = clusters.with_session(bench, kind, uses_tls, |session| {
@@ -141,11 +142,19 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
         clusters.set_warm(kind);
         Ok(())
     };
-    // Kafka goes first, because its warm-up also warms the client.
-    if bench.has(SystemKind::Kafka)
-        && let Err(error) = warm_up(bench, clusters, SystemKind::Kafka)
-    {
-        log_progress(format_args!("Kafka failed to warm up: {error:#}"));
+    // A cold client halves the rate of the first subject. Kafka's warm-up also warms the client.
+    // Without Kafka, both builds of Headwater do that in equal parts.
+    let first = if bench.has(SystemKind::Kafka) {
+        &[SystemKind::Kafka][..]
+    } else {
+        &[SystemKind::Headwater, SystemKind::Previous]
+    };
+    for &kind in first {
+        if bench.has(kind)
+            && let Err(error) = warm_up(bench, clusters, kind)
+        {
+            log_progress(format_args!("{kind:?} failed to warm up: {error:#}"));
+        }
     }
     while rounds.start_next_run() {
         for &(kind, class) in &subjects {
