@@ -1,4 +1,4 @@
-//! A P-256 certificate for the loopback address, in the formats of Headwater and Kafka.
+//! A certificate for the loopback address, in the formats of Headwater and Kafka.
 
 use std::fs;
 use std::path::PathBuf;

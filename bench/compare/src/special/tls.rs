@@ -20,7 +20,7 @@ pub(crate) const TLS: Scenario = Scenario {
     id: "tls",
     title: "TLS, with Kafka's Java client",
     description: "Kafka's Java client produces the 1 GiB of `bulk-produce` and then consumes it, \
-         in plain text and over TLS, on dedicated servers with the same P-256 certificate. There \
+         in plain text and over TLS, on dedicated servers with the same certificate. There \
          is no login.",
     work: Workload::Dedicated(run),
     classes: &[],
