@@ -233,6 +233,14 @@ impl Simulation {
             );
             ledger.required.remove(id);
         }
+        // The disaster may have lost the version that made a schema required, and kept an older one
+        // in the subject that clients delete permanently.
+        let is_disposable = |schemas: &Schemas, id: SchemaId| {
+            schemas.subjects_with(id, true).all(|name| name == SCRATCH)
+        };
+        let required = &mut ledger.required;
+        required
+            .retain(|id, _| !(is_disposable(schemas, *id) && is_disposable(known.schemas(), *id)));
         // A survivor may have records without their schemas. The recovery's report says so.
         ledger.first_lost = lost.iter().copied().min().filter(|_| is_restore);
         for schema in all_schemas(schemas) {
