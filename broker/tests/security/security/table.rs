@@ -43,6 +43,10 @@ enum Call {
 }
 
 impl Call {
+    fn needs_all_topics(&self) -> bool {
+        matches!(self, Call::Grpc(method, _) if method == "PlanReversal")
+    }
+
     fn needs_leader(&self) -> bool {
         match self {
             Call::Grpc(method, _) => method == "Produce",
@@ -142,7 +146,7 @@ fn grpc_needs(method: &str) -> Forms {
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
         "CreateMirror" | "UpdateMirror" | "PauseMirror" | "ResumeMirror" | "VerifyMirror"
         | "PromoteMirror" | "DeleteMirror" => &[(Plain, &[(Alter, Cluster)])],
-        "PlanReversal" => &[(Plain, &[(Alter, Cluster)])],
+        "PlanReversal" => &[(Plain, &[(Alter, Cluster), (Describe, Topic)])],
         "ReplaceTopic" => &[(Plain, &[(Alter, Cluster), (Delete, Topic)])],
         "GetMirror" | "ListMirrors" => &[(Plain, &[(Describe, Cluster)])],
         "GetTopicReadOnly" => &[(Plain, &[(Describe, Topic)])],
@@ -413,6 +417,7 @@ impl Row {
             );
             for &(action, kind) in self.needs.iter().filter(|it| Some(**it) != missing) {
                 let name = match kind {
+                    Topic if self.call.needs_all_topics() => String::new(),
                     Topic => self.topic(index),
                     Group | Producer => format!("group-{index}"),
                     Cluster => String::new(),
