@@ -15,7 +15,8 @@ fullnameOverride: ""
 commonLabels: {}
 
 image:
-  # Registry host, or empty for the runtime's. The default never resolves, and is ignored with another repository.
+  # Host of the registry. Empty: the container runtime's default registry. The default value is
+  # a placeholder that never resolves. It applies only together with the default repository.
   registry: registry.invalid
   # Name of the image in the registry.
   repository: headwater/headwater
