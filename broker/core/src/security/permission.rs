@@ -1,8 +1,8 @@
 //! Decides whether an identity may perform an action.
 
 use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::fmt;
-use std::ops::ControlFlow;
 
 use super::{
     Account, Action, Identity, Owner, PrincipalName, Proof, Resource, ResourceKind, Rule, Security,
@@ -52,23 +52,9 @@ impl Security {
         resource: Resource<'_>,
         default_namespace: &str,
     ) -> Permission<'a> {
-        let default = match self.default_permission(identity) {
-            ControlFlow::Break(permission) => return permission,
-            ControlFlow::Continue(default) => default,
-        };
-        if self.accounts.is_empty() {
-            return default;
-        }
-        let target = Target::new(resource, default_namespace);
-        let mut permission = default;
-        for (principal, account) in self.accounts_of(identity) {
-            for (rule, _) in target.rules(account).filter(|(it, _)| it.covers(action)) {
-                permission = Permission::Rule(principal, rule);
-                if rule.is_deny {
-                    return permission;
-                }
-            }
-        }
+        // A cluster without rules needs no target, which may allocate.
+        let target = LazyCell::new(|| Target::new(resource, default_namespace));
+        let permission = self.decide_by(identity, action, |account| target.rules(account));
         match (permission, action, resource) {
             (Permission::NoRule, Action::Create, Resource::Topic(_)) => {
                 self.decide(identity, action, Resource::Cluster, default_namespace)
@@ -83,35 +69,40 @@ impl Security {
         identity: &'a Identity,
         action: Action,
     ) -> Permission<'a> {
-        let mut permission = match self.default_permission(identity) {
-            ControlFlow::Break(permission) => return permission,
-            ControlFlow::Continue(default) => default,
+        // One denied topic is enough to fail, but only a rule for every name is enough to pass.
+        let applies = |rule: &Rule| {
+            rule.kind == ResourceKind::Topic && (rule.is_deny || rule.matches_every_name())
         };
+        self.decide_by(identity, action, |account| {
+            account.rules.iter().filter(move |(rule, _)| applies(rule))
+        })
+    }
+
+    /// `rules_of` returns the rules of an account that apply to the resource.
+    fn decide_by<'a, Rules: Iterator<Item = &'a (Rule, Owner)>>(
+        &'a self,
+        identity: &'a Identity,
+        action: Action,
+        rules_of: impl Fn(&'a Account) -> Rules,
+    ) -> Permission<'a> {
+        let mut permission = match identity.proof {
+            Proof::Secret => return Permission::Secret,
+            Proof::None if self.is_login_required() => return Permission::NoRule,
+            Proof::None => Permission::Open,
+            _ => Permission::NoRule,
+        };
+        if self.accounts.is_empty() {
+            return permission;
+        }
         for (principal, account) in self.accounts_of(identity) {
-            let rules = account.rules.iter().map(|(rule, _)| rule);
-            for rule in rules.filter(|it| it.kind == ResourceKind::Topic && it.covers(action)) {
+            for (rule, _) in rules_of(account).filter(|(it, _)| it.covers(action)) {
+                permission = Permission::Rule(principal, rule);
                 if rule.is_deny {
-                    return Permission::Rule(principal, rule);
-                }
-                if rule.matches_every_name() {
-                    permission = Permission::Rule(principal, rule);
+                    return permission;
                 }
             }
         }
         permission
-    }
-
-    /// Returns the permission without a matching rule. It breaks if no rule can change that.
-    fn default_permission(
-        &self,
-        identity: &Identity,
-    ) -> ControlFlow<Permission<'static>, Permission<'static>> {
-        match identity.proof {
-            Proof::Secret => ControlFlow::Break(Permission::Secret),
-            Proof::None if self.is_login_required() => ControlFlow::Break(Permission::NoRule),
-            Proof::None => ControlFlow::Continue(Permission::Open),
-            _ => ControlFlow::Continue(Permission::NoRule),
-        }
     }
 
     /// Whether the identity may obtain a producer id: it may write to some topic.
