@@ -2,11 +2,30 @@
 //! of records.
 
 use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
 
 use headwater_broker::RunningBroker;
+use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
+use headwater_core::metadata::Identity;
+use headwater_log::OsDisk;
 use headwater_proto::v1;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_wait::{Wait, observe};
+use uuid::Uuid;
+
+/// Makes a data directory look as it would after a power failure: the broker started at the Unix
+/// time `started_ms` and did not shut down cleanly, and the host has rebooted.
+pub fn simulate_power_failure(dir: &Path, broker: BrokerId, started_ms: i64) {
+    let disk = Arc::new(OsDisk::open(dir).unwrap());
+    let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
+    let previous_incarnation = identity.incarnations()[0];
+    let next = IncarnationId(Uuid::new_v4());
+    identity.begin_incarnation(next, started_ms).unwrap();
+    identity
+        .confirm_registration(previous_incarnation, broker)
+        .unwrap();
+}
 
 /// After a restore or a loss of records, a partition skips a range of offsets (a gap), and its
 /// leader writes placeholder batches for them. This waits until a single broker has done so for all

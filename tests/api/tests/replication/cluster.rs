@@ -1,6 +1,5 @@
 //! Clusters that start, grow, and recover from failures.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -8,13 +7,13 @@ use headwater_api_tests::cluster::{
     broker_id, empty_dir, join, start, start_one, start_with, values, wait_for_partitions,
 };
 use headwater_api_tests::fixtures::{fixture, flights};
+use headwater_api_tests::gaps::simulate_power_failure;
 use headwater_broker::runtime::findings::{Finding, FindingReason};
-use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
-use headwater_core::metadata::{Command, Identity, Partition, SAFETY_LEVEL};
-use headwater_log::{OsDisk, crc32c, crc32c_append};
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{Command, Partition, SAFETY_LEVEL};
+use headwater_log::{crc32c, crc32c_append};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_wait::{Wait, observe};
-use uuid::Uuid;
 
 use super::*;
 
@@ -217,19 +216,6 @@ async fn recover_fixture(cluster: &str) -> Vec<Harness> {
     brokers
 }
 
-/// Makes a data directory look as it would after a power failure: the broker did not shut down
-/// cleanly, and the host has rebooted.
-pub(super) fn simulate_power_failure(dir: &Path, broker: BrokerId) {
-    let disk = Arc::new(OsDisk::open(dir).unwrap());
-    let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
-    let previous_incarnation = identity.incarnations()[0];
-    let next = IncarnationId(Uuid::new_v4());
-    identity.begin_incarnation(next, 0).unwrap();
-    identity
-        .confirm_registration(previous_incarnation, broker)
-        .unwrap();
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_a_power_failure_a_replicated_topic_recovers_automatically() {
     let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
@@ -254,7 +240,7 @@ async fn after_a_power_failure_a_replicated_topic_recovers_automatically() {
         .map(|Harness { dir, broker, .. }| async {
             let id = broker.facade().id();
             broker.stop().await.unwrap();
-            simulate_power_failure(dir.path(), id);
+            simulate_power_failure(dir.path(), id, 0);
             dir
         });
     let mut brokers = start(join_all(stopped).await).await;

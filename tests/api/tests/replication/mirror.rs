@@ -16,7 +16,9 @@ use headwater_api_tests::cluster::has_finding;
 use headwater_api_tests::mirror::{NAME, Sources, WAIT, everything, start_source};
 use headwater_api_tests::transactions::{ABORT, COMMIT, Till};
 use headwater_api_tests::{cluster, fixtures, forwarding, kafka, tier};
+use headwater_broker::runtime::auth::Principal;
 use headwater_broker::runtime::findings::FindingReason;
+use headwater_core::security::{PrincipalChange, PrincipalName, SecurityChange};
 use headwater_proto::v1::MirrorState;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_wait::observe;
@@ -29,6 +31,15 @@ async fn start_copy(sources: &Sources, settings: &[(&str, &str)]) -> Harness {
     let copy = Harness::start_with(&[&[KAFKA, sources.setting()], settings].concat()).await;
     copy.create_mirror(everything()).await.unwrap();
     copy
+}
+
+async fn change_principal(harness: &Harness, name: PrincipalName, change: PrincipalChange) {
+    let changes = vec![SecurityChange::Principal(name, change)];
+    let broker = harness.broker.facade();
+    broker
+        .change_security(&Principal::local(), changes)
+        .await
+        .unwrap();
 }
 
 /// Waits until both clusters have the same records in a partition, and returns them.

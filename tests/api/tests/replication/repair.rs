@@ -7,12 +7,13 @@ use futures::future::join_all;
 use headwater_api_tests::cluster::{broker_id, empty_dir, start, wait_for_partitions};
 use headwater_api_tests::cluster::{has_finding, segment, topic};
 use headwater_api_tests::fixtures::{copy, fixture};
+use headwater_api_tests::gaps::simulate_power_failure;
 use headwater_broker::runtime::findings::FindingReason;
 use headwater_core::metadata::{Partition, REPAIR_LEVEL};
 use headwater_log::{Journal, OsDisk};
 use headwater_wait::Wait;
 
-use super::cluster::{simulate_power_failure, wait_for_voters};
+use super::cluster::wait_for_voters;
 use super::*;
 
 const VALUES: [&str; 3] = ["first", "second", "third"];
@@ -144,7 +145,7 @@ async fn a_replica_is_not_elected_after_a_power_failure_that_damaged_its_journal
         let crash_copies = [0, 1].map(|number| {
             let image = empty_dir();
             copy(brokers[number].dir.path(), image.path());
-            simulate_power_failure(image.path(), broker_id(&brokers[number]));
+            simulate_power_failure(image.path(), broker_id(&brokers[number]), 0);
             image
         });
         for journal in fs::read_dir(crash_copies[0].path().join("journal")).unwrap() {

@@ -17,6 +17,11 @@ pub(crate) fn queue(count: u32, flags: &str) -> (Broker, Shell) {
     (broker, sh)
 }
 
+/// Returns digits that exceed 2 KiB even when they are compressed.
+pub(crate) fn large_value() -> String {
+    String::from_iter((1..2_000u64).map(|it| (it.pow(5) % 999_983).to_string()))
+}
+
 fn json(sh: &Shell, command: &str) -> Value {
     serde_json::from_str(&sh.out(&format!("headwater queue {command} -o json"))).unwrap()
 }
@@ -96,8 +101,7 @@ fn failed_records_become_dead_letters_and_are_redriven_once() {
 #[test]
 fn a_dead_letter_that_no_longer_fits_fails_a_dry_run_and_is_skipped_only_on_request() {
     let (_broker, sh) = queue(2, "");
-    // These digits do not compress to the limit below.
-    let large = String::from_iter((1..2_000u64).map(|it| (it.pow(5) % 999_983).to_string()));
+    let large = large_value();
     sh.out(&format!("echo {large} | headwater produce jobs"));
     sh.out("headwater queue consume jobs -e --reject");
     sh.out("headwater topic edit jobs --message-bytes-max 2KiB");

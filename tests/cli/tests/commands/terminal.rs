@@ -8,7 +8,7 @@ use std::ptr::null_mut;
 use headwater_test_support::cli::{Broker, program};
 use headwater_wait::Wait;
 
-use crate::queues::queue;
+use crate::queues::{large_value, queue};
 
 /// Opens a pseudo-terminal. Returns the user's end and the program's end.
 #[expect(unsafe_code, reason = "the standard library cannot open a terminal")]
@@ -101,8 +101,7 @@ fn an_edit_that_deletes_records_counts_them_and_prompts_only_on_a_terminal() {
 #[test]
 fn a_redrive_asks_again_before_it_skips_a_letter_that_has_arrived_since_its_question() {
     let (broker, sh) = queue(0, "");
-    // These digits do not compress to the limit below.
-    let large = String::from_iter((1..2_000u64).map(|it| (it.pow(5) % 999_983).to_string()));
+    let large = large_value();
     let add_oversized_letter = || {
         sh.out("headwater topic edit jobs --message-bytes-max 1MiB");
         sh.out(&format!("echo {large} | headwater produce jobs"));

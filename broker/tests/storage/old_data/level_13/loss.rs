@@ -3,17 +3,14 @@
 //! `cleared`. In `jobs`, a record was deleted on request.
 
 use std::path::Path;
-use std::sync::Arc;
 
-use headwater_api_tests::gaps::await_gaps;
+use headwater_api_tests::cluster::broker_id;
+use headwater_api_tests::gaps::{await_gaps, simulate_power_failure};
 use headwater_api_tests::transactions::{ABORT, COMMIT, Till, retry};
-use headwater_core::ids::{IncarnationId, StorageId};
-use headwater_core::metadata::{EventKind, Identity};
-use headwater_log::OsDisk;
+use headwater_core::metadata::EventKind;
 use headwater_proto::v1;
 use headwater_proto::v1::transaction_service_client::TransactionServiceClient;
 use headwater_wait::{Wait, observe};
-use uuid::Uuid;
 
 use super::{UNTIERED_SETTINGS, copy, copy_of, group_records, now_ms, topic};
 use crate::Harness;
@@ -39,8 +36,9 @@ pub(super) async fn write(root: &Path) {
     let till = Till::with_timeout(&harness, TRANSACTIONAL_ID, TRANSACTION_TIMEOUT_MS);
     let mut till = till.await.unwrap();
     till.send(0, "in doubt").await.unwrap();
+    let broker = broker_id(&harness);
     harness.broker.stop().await.unwrap();
-    simulate_power_failure(harness.dir.path());
+    simulate_power_failure(harness.dir.path(), broker, now_ms());
 
     let mut harness = Harness::start_on(harness.dir, &UNTIERED_SETTINGS).await;
     WAIT.until("both losses are recorded", async || {
@@ -60,16 +58,6 @@ pub(super) async fn write(root: &Path) {
     assert_eq!(response.into_inner().selected_count, 1);
     harness.broker.stop().await.unwrap();
     copy(harness.dir.path(), &root.join(BROKER_DIR));
-}
-
-/// Records a start in an earlier boot of the host, and no clean stop after it.
-fn simulate_power_failure(data_dir: &Path) {
-    let disk = Arc::new(OsDisk::open(data_dir).unwrap());
-    let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
-    let (registered, broker) = (identity.incarnations()[0], identity.broker().unwrap());
-    let next = IncarnationId(Uuid::new_v4());
-    identity.begin_incarnation(next, now_ms()).unwrap();
-    identity.confirm_registration(registered, broker).unwrap();
 }
 
 pub(super) async fn verify(root: &Path) {

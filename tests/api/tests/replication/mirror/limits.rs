@@ -1,19 +1,13 @@
 //! A mirror is subject to the broker's limits.
 
-use headwater_broker::runtime::auth::Principal;
-use headwater_core::security::{PrincipalChange, PrincipalName, QuotaKind, SecurityChange};
+use headwater_core::security::QuotaKind;
 
 use super::queues::replace_at_2;
 use super::*;
 
 async fn set_quota(harness: &Harness, namespace: &str, kind: QuotaKind, limit: Option<u64>) {
     let change = PrincipalChange::SetQuota(kind, limit);
-    let change = SecurityChange::Principal(PrincipalName::of_namespace(namespace), change);
-    let broker = harness.broker.facade();
-    let changed = broker
-        .change_security(&Principal::local(), vec![change])
-        .await;
-    changed.unwrap();
+    change_principal(harness, PrincipalName::of_namespace(namespace), change).await;
 }
 
 #[tokio::test]

@@ -1,9 +1,6 @@
 //! What a login cannot see does not count as copied or saved.
 
-use headwater_broker::runtime::auth::Principal;
-use headwater_core::security::{
-    Action, PrincipalChange, PrincipalName, ResourceKind, Rule, SecurityChange,
-};
+use headwater_core::security::{Action, ResourceKind, Rule};
 use headwater_proto::v1::DeliveryOutcome::{Accept, Reject};
 
 use super::queues::{await_start, start_with_queue};
@@ -20,21 +17,14 @@ fn deny_rule(kind: ResourceKind, action: Action, name: &str) -> Rule {
     }
 }
 
-async fn change_for_everyone(harness: &Harness, change: PrincipalChange) {
-    let change = SecurityChange::Principal(PrincipalName::everyone().clone(), change);
-    let broker = harness.broker.facade();
-    let changed = broker
-        .change_security(&Principal::local(), vec![change])
-        .await;
-    changed.unwrap();
-}
-
 async fn deny(harness: &Harness, rule: &Rule) {
-    change_for_everyone(harness, PrincipalChange::AddRule(rule.clone())).await;
+    let change = PrincipalChange::AddRule(rule.clone());
+    change_principal(harness, PrincipalName::everyone().clone(), change).await;
 }
 
 async fn revoke(harness: &Harness, rule: Rule) {
-    change_for_everyone(harness, PrincipalChange::RemoveRule(rule)).await;
+    let change = PrincipalChange::RemoveRule(rule);
+    change_principal(harness, PrincipalName::everyone().clone(), change).await;
 }
 
 #[tokio::test]
