@@ -142,8 +142,9 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
         clusters.set_warm(kind);
         Ok(())
     };
-    // A cold client halves the rate of the first subject. Kafka's warm-up also warms the client.
-    // Without Kafka, both builds of Headwater do that in equal parts.
+    // All subjects share one Java client, which is slow until its JVM has compiled it. Kafka's
+    // warm-up also warms that client. Without Kafka, each build of Headwater gets a long warm-up
+    // instead, so that neither build is warmer than the other.
     let first = if bench.has(SystemKind::Kafka) {
         &[SystemKind::Kafka][..]
     } else {

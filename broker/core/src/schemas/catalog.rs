@@ -60,7 +60,8 @@ impl Schemas {
         vec![self.revision().0, rules.0, self.last_id().0.into()]
     }
 
-    /// Returns an unconfirmed page. It shows only schemas that the reader could also get from the REST API.
+    /// Returns a page of the schemas that the reader could also get from the REST API. It leaves
+    /// [`SchemaPage::is_confirmed`] false, because only the caller can ask the quorum.
     pub fn page(
         &self,
         read: &ReadSchemas,
@@ -117,7 +118,8 @@ impl Schemas {
     }
 
     /// Of a subject that it may not read, the reader gets the versions that its schemas reference.
-    /// It also gets the level and the mode, because its copy must protect those versions alike.
+    /// It also gets the subject's compatibility level and mode. Otherwise a promoted standby would
+    /// accept changes of that subject which its source refuses.
     fn readable_part(&self, subject: &Subject, may_read: &dyn Fn(&str) -> bool) -> Option<Subject> {
         let mut part = Subject {
             versions: subject.versions.clone(),

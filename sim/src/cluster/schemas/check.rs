@@ -244,8 +244,8 @@ impl Simulation {
         // A survivor may have records without their schemas. The recovery's report says so.
         ledger.first_lost = lost.iter().copied().min().filter(|_| is_restore);
         for schema in all_schemas(schemas) {
-            // An import brings its own id, so a deposed leader and its successor can each accept
-            // another schema for it.
+            // An import chooses its id without a reservation. So a deposed leader and its successor
+            // can store different schemas under that id.
             let is_imported = ledger.imported.contains(&schema.id);
             if ledger.is_contradicted_by(schema)
                 && Exemption::SurvivorsUncommittedTail.applies_if(!is_restore && is_imported)

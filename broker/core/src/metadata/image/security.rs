@@ -70,8 +70,9 @@ impl Image {
         Ok(())
     }
 
-    /// Returns the topics that count against a namespace's quotas. A replaced topic does not count,
-    /// because it is deleted only once its successor has been created and filled.
+    /// Returns the topics that count against a namespace's quotas. A mirror's reversal keeps a
+    /// replaced topic until its successor is filled. That topic does not count, or a tenant above
+    /// half its quota could never fill the successor.
     pub fn topics_of(
         &self,
         namespace: &str,

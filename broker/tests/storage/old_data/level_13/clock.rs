@@ -1,5 +1,5 @@
-//! Writes and verifies `clock`, the fixture's broker with a wrong wall clock. An administrator has
-//! cleared its first finding, and a second one is pending.
+//! Writes and verifies `clock`, the fixture's broker with a wrong wall clock. The clock has raised
+//! two findings. An administrator has cleared the first, but not the second.
 
 use std::path::Path;
 

@@ -1,7 +1,8 @@
 //! Writes and verifies `standby`, the fixture's broker with a mirror of feature level 14.
 //!
 //! - `t` has a copied schema. It has missed a record, and its source was written after its promotion.
-//! - `jobs` is still mirrored. It has a copied queue, and a client's commit with a baseline.
+//! - `jobs` is still mirrored. It has a copied queue. A client has committed over a copied offset,
+//!   so its group stores that offset as a [`Baseline`].
 //! - `own` has no copy, because a local topic with a record has its name.
 
 use std::path::Path;
@@ -21,7 +22,7 @@ use crate::Harness;
 const BROKER_DIR: &str = "standby";
 const PROMOTED_END: i64 = 3;
 
-/// Also writes the former primary, which [`reversal`] verifies.
+/// Also writes `reversed`, which is this mirror's source after a reversal. [`reversal`] verifies it.
 pub(super) async fn write(root: &Path) {
     let back = Sources::empty();
     let (mut primary, forward) =
