@@ -161,6 +161,25 @@ fn a_truncated_abort_opens_its_transaction_again() {
     );
 }
 
+/// A deletion of records can move the log start into a batch.
+#[test]
+fn a_transaction_is_forgotten_only_if_none_of_its_records_is_left() {
+    let Writer {
+        fixture, mut log, ..
+    } = Writer::new();
+    let identity = ProducerIdentity {
+        id: 0,
+        epoch: 0,
+        base_sequence: 0,
+    };
+    let batch = keyed(&[(0, Some(0)), (1, Some(1))]).produced_by(identity);
+    fixture.append(&mut log, &batch.with_transactional(true));
+    log.forget_transactions_below(Offset::new(1));
+    assert_eq!(log.last_stable_offset(log.end()), Offset::ZERO);
+    log.forget_transactions_below(Offset::new(2));
+    assert_eq!(log.last_stable_offset(log.end()), log.end());
+}
+
 #[test]
 fn a_lost_marker_is_data_loss_and_not_a_commit() {
     let mut writer = Writer::new();
