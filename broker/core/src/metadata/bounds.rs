@@ -80,21 +80,24 @@ impl OffsetBounds {
     /// metadata, it agrees only up to `committed`, the offset that the replica knows to be
     /// committed.
     pub fn agreed_end(&self, log_epochs: &Epochs, end: Offset, committed: Offset) -> Offset {
-        let recorded = self.epochs.entries();
-        if planted::substitute(Bug::ConflictingLogLeads, recorded.is_empty(), true) {
+        if planted::substitute(Bug::ConflictingLogLeads, false, true) {
             return end;
         }
+        let recorded = self.epochs.entries();
         let common_end = |&(epoch, _): &(LeaderEpoch, Offset)| {
             let (found, own_end) = log_epochs.end_of(epoch, end)?;
             let (_, recorded_end) = self.epochs.end_of(epoch, Offset::MAX)?;
             (found == epoch).then_some(own_end.min(recorded_end))
         };
-        let agreed = recorded.iter().rev().find_map(common_end);
-        let agreed = agreed.unwrap_or_else(|| committed.min(self.abandoned_start(log_epochs)));
+        let agreed = match recorded.iter().rev().find_map(common_end) {
+            Some(agreed) => agreed,
+            None if recorded.is_empty() => end,
+            None => committed.min(self.abandoned_start(log_epochs)),
+        };
         // If a gap was recorded in a later epoch than the log's last one, the replica has missed
         // that loss. The replica may still hold records at the gap's offsets and regard them as
         // committed, but the partition has given them up. So the log agrees only up to the first
-        // such gap.
+        // such gap, even if a recovery has dropped the recorded epochs.
         let is_missed = |gap: &&Gap| log_epochs.last() < Some(gap.leader_epoch);
         let missed_start = self
             .gaps

@@ -349,6 +349,23 @@ fn a_log_counts_as_far_as_it_agrees_with_the_recorded_epochs() {
 }
 
 #[test]
+fn a_recovery_drops_the_recorded_epochs_but_brings_back_no_record_of_a_gap() {
+    let gap = Gap {
+        leader_epoch: LeaderEpoch(2),
+        start: Offset::new(8),
+        end: Offset::new(15),
+    };
+    let bounds = OffsetBounds {
+        gaps: vec![gap],
+        ..OffsetBounds::default()
+    };
+    for (log_epochs, end, expected) in [(&[(1, 0)][..], 12, 8), (&[(1, 0), (2, 8)], 40, 40)] {
+        let agreed = bounds.agreed_end(&epochs(log_epochs), Offset::new(end), Offset::ZERO);
+        assert_eq!(agreed.get(), expected, "{log_epochs:?} up to {end}");
+    }
+}
+
+#[test]
 fn a_count_of_offsets_excludes_the_parts_of_gaps_in_its_range() {
     let mut image = standalone(GAPS_LEVEL);
     reserve(&mut image, &[], 0);
