@@ -33,7 +33,9 @@ impl History {
         let expected = known.unwrap_or(first);
         let may_skip = is_resent_first
             && sequence > expected
-            && (self.may_have_lost_batch_of(producer) || self.is_outrun(id, expected..sequence));
+            && (self.may_have_lost_batch_of(producer)
+                || self.has_lost_sequence(producer, expected)
+                || self.is_outrun(id, expected..sequence));
         let is_unknown = self.is_forgotten(batch) || (self.is_incomplete && known.is_none());
         assert!(
             sequence == expected || Exemption::ProducerStateLost.applies_if(may_skip || is_unknown),
@@ -55,6 +57,18 @@ impl History {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
         (has_loss && !self.producers_since_loss.contains(&producer.id))
             || self.is_last_batch_destroyed(producer)
+    }
+
+    /// Whether an election has lost the producer's committed batch with this base sequence. The next
+    /// leader may have stored a late copy of the batch before it, so that the producer has written
+    /// since the loss.
+    fn has_lost_sequence(&self, producer: ProducerIdentity, base_sequence: i32) -> bool {
+        let wanted = ProducerIdentity {
+            base_sequence,
+            ..producer
+        };
+        let mut lost = self.losses.iter().flat_map(|loss| &loss.batches);
+        lost.any(|batch| batch.header().producer == Some(wanted))
     }
 
     /// Whether the `skipped` sequences were acknowledged with `acks=1`, in enough batches to displace

@@ -52,6 +52,30 @@ fn a_producer_whose_last_batch_is_destroyed_may_resume_after_a_lost_one() {
     resume(&mut history, 4);
 }
 
+/// Loses [`PRODUCER`]'s sequences 1 to `last`. The next leader then commits a late copy of sequence 1.
+fn history_with_late_copy(last: i32) -> History {
+    let mut history = History::default();
+    for sequence in 0..=last {
+        history.commit(MachineId(0), batch(sequence as u64, PRODUCER, sequence));
+    }
+    history.gaps.may_reuse_offsets = true;
+    history.check_gap(Offset::new(1)..history.end);
+    history.truncate(Offset::new(1), Offset::ZERO);
+    history.commit(MachineId(1), batch(1, PRODUCER, 1));
+    history
+}
+
+#[test]
+fn a_producer_may_skip_lost_batches_after_a_late_copy_of_an_earlier_one() {
+    resume(&mut history_with_late_copy(2), 3);
+}
+
+#[test]
+#[should_panic(expected = "out of order at 2")]
+fn a_late_copy_of_the_last_lost_batch_excuses_no_gap() {
+    resume(&mut history_with_late_copy(1), 3);
+}
+
 /// Resumes after `count` batches that were acknowledged with `acks=1` and never committed.
 fn resume_after_uncommitted(count: i32) {
     let mut history = History::default();
