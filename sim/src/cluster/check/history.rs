@@ -55,7 +55,7 @@ pub(in crate::cluster) struct History {
     /// The first leader epoch after the last disaster.
     pub(in crate::cluster) first_epoch: LeaderEpoch,
     /// The end of the records that were restored or recovered after the last disaster.
-    inherited_end: Offset,
+    pub(in crate::cluster) inherited_end: Offset,
     /// The transaction outcome of each batch that was in the tier when a disaster or a loss of
     /// records occurred. An upload applies the outcome to the batch, so the outcome holds even if
     /// the marker is lost.

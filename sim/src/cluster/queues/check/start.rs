@@ -98,6 +98,11 @@ impl PartitionCheck {
         self.start.confirmed = None;
         self.start.aligned = None;
         self.start.current = None;
+        // The survivor of a recovery may have other records at the offsets that the disaster has lost.
+        let kept_end = checker.history(self.key).inherited_end;
+        for offsets in self.keys.values_mut() {
+            offsets.retain(|it| *it < kept_end);
+        }
         // A restore raises a start offset that is below the log start. Record that log start, so
         // that the check accepts the skipped records.
         let history = checker.history(self.key);
