@@ -273,3 +273,14 @@ fn the_stop_of_a_sessions_broker_fails_no_delivery_and_keeps_long_locks() {
     queue.0.advance(30_000 - limits::LOCK_STORED_AFTER_MS);
     assert_eq!(queue.acquire(2, 0..2), [(0..1, 1)]);
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::QueueIgnoresLoss,
+        records_at_reused_offsets_are_delivered_and_deleted_ones_are_counted,
+    );
+}
