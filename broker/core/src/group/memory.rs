@@ -21,25 +21,30 @@ const REJOIN_EIGHTHS: usize = 12;
 
 impl GroupCoordinator<'_> {
     pub(super) fn admit_group(&self, key: &GroupKey) -> Result<(), Rejection> {
-        self.check_tenant(key, NEW_GROUP_EIGHTHS, 0)
+        self.check_tenant(key, NEW_GROUP_EIGHTHS, 0).map(drop)
     }
 
     pub(super) fn admit_offset(&self, key: &GroupKey) -> Result<(), Rejection> {
+        self.free_offset_bytes(key).map(drop)
+    }
+
+    /// Returns the memory that is left below the threshold for new offsets. It is never 0.
+    pub(super) fn free_offset_bytes(&self, key: &GroupKey) -> Result<usize, Rejection> {
         self.check_existing_group(key, NEW_OFFSET_EIGHTHS)
     }
 
     pub(super) fn admit_member(&self, key: &GroupKey) -> Result<(), Rejection> {
-        self.check_existing_group(key, NEW_MEMBER_EIGHTHS)
+        self.check_existing_group(key, NEW_MEMBER_EIGHTHS).map(drop)
     }
 
     /// Admits a classic member that rejoins with larger metadata.
     pub(super) fn admit_rejoin(&self, key: &GroupKey) -> Result<(), Rejection> {
-        self.check_existing_group(key, REJOIN_EIGHTHS)
+        self.check_existing_group(key, REJOIN_EIGHTHS).map(drop)
     }
 
     /// Stored groups above the threshold for new groups raise the other thresholds by their excess.
     /// Otherwise the consumers of those groups could not restart.
-    fn check_existing_group(&self, key: &GroupKey, eighths: usize) -> Result<(), Rejection> {
+    fn check_existing_group(&self, key: &GroupKey, eighths: usize) -> Result<usize, Rejection> {
         let threshold = self.config.state_bytes_max / 8 * NEW_GROUP_EIGHTHS;
         self.check_tenant(
             key,
@@ -48,12 +53,16 @@ impl GroupCoordinator<'_> {
         )
     }
 
+    /// Returns the memory that is left below the threshold.
     fn check_tenant(
         &self,
         key: &GroupKey,
         eighths: usize,
         excess_bytes: usize,
-    ) -> Result<(), Rejection> {
+    ) -> Result<usize, Rejection> {
+        if self.memory.context.is_restoring {
+            return Ok(usize::MAX);
+        }
         let threshold = |limit: usize| {
             (limit / 8)
                 .saturating_mul(eighths)
@@ -61,8 +70,8 @@ impl GroupCoordinator<'_> {
         };
         let capacity = self.config.state_bytes_max;
         let total = self.state.bytes() + self.memory.context.other_bytes;
-        if total < threshold(capacity) || self.memory.context.is_restoring {
-            return Ok(());
+        if total < threshold(capacity) {
+            return Ok(threshold(capacity) - total);
         }
         let tenants = self.memory.tenants.get();
         // A tenant's limit for groups shrinks as other tenants' groups use memory. Other tenants'
@@ -75,7 +84,7 @@ impl GroupCoordinator<'_> {
         let bytes = total.saturating_sub(other_groups + other_ids);
         let bytes_max = threshold(tenant_limit(capacity, other_groups));
         if bytes < bytes_max {
-            return Ok(());
+            return Ok(bytes_max - bytes);
         }
         Err(Rejection::MemoryLimitExceeded { bytes, bytes_max })
     }

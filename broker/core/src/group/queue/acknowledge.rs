@@ -154,7 +154,7 @@ impl Partition {
             if matches!(&run.state, RecordState::Acquired { lock, .. } if lock.holder.session == session)
             {
                 run.release(None, settings, now_ms);
-                self.is_dirty = true;
+                self.has_revoked_lock = true;
             }
         }
     }
@@ -189,13 +189,13 @@ impl Partition {
             match run.state {
                 RecordState::Acquired { until_ms, .. } if until_ms <= now_ms => {
                     run.release(None, settings, now_ms);
-                    self.is_dirty = true;
+                    self.has_revoked_lock = true;
                 }
                 // The worker may have lost the delivery with a broker, so this is no failure of the
                 // record.
                 RecordState::Inherited { until_ms, .. } if until_ms <= now_ms => {
                     run.state = RecordState::Available;
-                    self.is_dirty = true;
+                    self.has_revoked_lock = true;
                 }
                 RecordState::Delayed { until_ms } if until_ms <= now_ms => {
                     run.state = RecordState::Available

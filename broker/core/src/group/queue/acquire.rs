@@ -23,7 +23,7 @@ struct Grant {
     count: u64,
     count_max: u64,
     /// The number of new records that may still be admitted, before the partition reaches its limit
-    /// of unfinished records.
+    /// of unfinished records, or the tenant its limit of memory.
     capacity: u64,
     /// The keys of the records that this request has admitted.
     admitted_keys: BTreeSet<KeyHash>,
@@ -57,10 +57,11 @@ impl Grant {
 }
 
 impl Partition {
+    /// `free_bytes` is the memory that newly admitted records may use.
     pub(super) fn acquire(
         &mut self,
         request: Acquire,
-        unfinished_max: u64,
+        free_bytes: usize,
         settings: &QueueSettings,
         now: Now,
     ) -> Vec<AcquiredRange> {
@@ -75,6 +76,7 @@ impl Partition {
             holder: request.holder,
             stored_from_ms: now.monotonic_ms + LOCK_STORED_AFTER_MS,
         };
+        let affordable = free_bytes.div_ceil(size_of::<Run>()) as u64;
         let mut grant = Grant {
             lock: RecordState::Acquired {
                 lock: Arc::new(lock),
@@ -87,7 +89,9 @@ impl Partition {
             } else {
                 records_max
             },
-            capacity: self.capacity(unfinished_max),
+            capacity: self
+                .capacity(settings.unfinished_max.into())
+                .min(affordable),
             admitted_keys: BTreeSet::new(),
         };
         let mut keys: &[KeyHash] = if settings.is_ordered { &read.keys } else { &[] };

@@ -86,8 +86,10 @@ impl GroupCoordinator<'_> {
         // Brokers below feature level 14 do not know stored locks.
         let with_locks = !self.state.topology.is_below_gaps_level;
         let locks_due_ms = |partition: &Partition| partition.locks_due_ms().filter(|_| with_locks);
-        let is_dirty =
-            partition.is_dirty || locks_due_ms(partition).is_some_and(|it| it <= now.monotonic_ms);
+        let has_revoked_lock = std::mem::take(&mut partition.has_revoked_lock);
+        let is_dirty = partition.is_dirty
+            || has_revoked_lock
+            || locks_due_ms(partition).is_some_and(|it| it <= now.monotonic_ms);
         let stored = is_dirty.then(|| {
             partition.mark_written(now.monotonic_ms);
             StoredPartition::of(partition, now, with_locks)
@@ -108,7 +110,7 @@ impl GroupCoordinator<'_> {
         }
         if let Some(stored) = stored {
             self.write(&slot.group, Change::QueuePartition(slot.partition, stored));
-            self.schedule_finished_keys(slot);
+            self.await_commit(slot, has_revoked_lock);
         }
         if let Some(call) = call {
             // Commit the record's failure before its dead letter is written. Otherwise the next
@@ -118,12 +120,18 @@ impl GroupCoordinator<'_> {
         }
     }
 
-    /// Makes the keys that the partition's last write has finished wait for its commit.
-    fn schedule_finished_keys(&mut self, slot: &Slot) {
+    /// Makes the keys that the partition's last write has finished wait for its commit, and all
+    /// deliveries too if `holds_deliveries` is set.
+    fn await_commit(&mut self, slot: &Slot, holds_deliveries: bool) {
         let written_end = self.outbox.end();
         let queues = &mut self.state.queues;
-        let partition = queues.partitions.get_mut(slot);
-        let order = partition.and_then(|it| it.order.as_mut());
+        let Some(partition) = queues.partitions.get_mut(slot) else {
+            return;
+        };
+        if holds_deliveries {
+            partition.delivery_barrier = written_end;
+        }
+        let order = partition.order.as_mut();
         if order.is_some_and(|it| it.mark_written(written_end)) {
             queues.freeing_keys.push_back((written_end, slot.clone()));
         }

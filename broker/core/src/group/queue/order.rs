@@ -57,7 +57,7 @@ impl RunKey {
 
 /// A record that is done, but not yet in the committed part of the coordinator's log. A successor
 /// could deliver it again, so it still holds back its key.
-#[derive(Debug)]
+#[derive(PartialEq, Eq, Debug)]
 struct FinishedKey {
     /// `None` if the key was never read.
     key: Option<KeyHash>,
@@ -83,7 +83,20 @@ impl KeyOrder {
 
     /// Whether a new record with this key must wait.
     pub(super) fn holds(&self, key: KeyHash) -> bool {
-        self.held.binary_search(&key).is_ok()
+        self.holds_all || self.held.binary_search(&key).is_ok()
+    }
+
+    /// Notes that the partition skips offsets that it has never read. A successor may read a replica
+    /// that still has their records, so they hold back every key until the skip is committed.
+    pub(super) fn finish_unread_key(&mut self) {
+        let unread = FinishedKey {
+            key: None,
+            written_end: None,
+        };
+        if self.finished.last() != Some(&unread) {
+            self.finished.push(unread);
+        }
+        self.holds_all = true;
     }
 
     /// Lowers the number of records that the partition may admit. Finished keys count against it, so

@@ -103,9 +103,12 @@ pub(super) struct Partition {
     pub(super) epochs: RecentEpochs,
     /// Whether the partition has changes that are not yet written to the coordinator's log.
     pub(super) is_dirty: bool,
-    /// The offset in the groups topic after the record that set this partition's start offset.
-    /// Deliveries wait until that record is committed, so that the start offset is durable first.
-    pub(super) start_written_end: Offset,
+    /// Whether a lock has ended without its owner's request since the last write. A successor may
+    /// have renewed that lock, so its end must be committed, which a deposed coordinator cannot do.
+    pub(super) has_revoked_lock: bool,
+    /// No record is locked until the groups topic is committed up to this offset: the end of the write
+    /// that set the start offset, or of the last one that revoked a lock.
+    pub(super) delivery_barrier: Offset,
     /// The attempt number of the dead-letter call in flight.
     pub(super) attempt: Option<u64>,
     pub(super) next_attempt_ms: u64,
@@ -233,6 +236,9 @@ impl Partition {
         let mut removed = 0;
         self.status.end = self.status.end.max(offsets.end);
         let is_ordered = self.order.is_some();
+        if has_changed && let Some(order) = &mut self.order {
+            order.finish_unread_key();
+        }
         for run in self.isolate(offsets) {
             if is_ordered && run.key == RunKey::Unread {
                 run.key = RunKey::Unreadable;

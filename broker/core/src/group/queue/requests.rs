@@ -235,24 +235,30 @@ impl GroupCoordinator<'_> {
         if settings.is_ordered && read.keys.is_empty() && !read.batches.is_empty() {
             return Err(Rejection::NotCoordinator);
         }
-        let unfinished_max = self.unfinished_max(key, &settings);
+        let free_bytes = self.free_offset_bytes(key).unwrap_or(0);
         let now = self.context.now;
+        let committed = self.outbox.high_watermark();
         let acquired = self.change_partition(&slot, &settings, |it, _| {
-            let ranges = it.acquire(request, unfinished_max, &settings, now);
-            (ranges, it.start_written_end)
+            // A lock whose response waits could expire, and count as a failed delivery. So the
+            // response has no records in that case, and the broker asks again.
+            let ranges = if it.has_revoked_lock || committed < it.delivery_barrier {
+                Vec::new()
+            } else {
+                it.acquire(request, free_bytes, &settings, now)
+            };
+            (ranges, it.has_revoked_lock, it.delivery_barrier)
         });
-        let (ranges, after) = acquired.unwrap_or_default();
-        let lock_duration_ms = settings.lock_duration_ms;
-        let next = self.position(&slot, unfinished_max);
-        self.respond_after(
-            after,
-            ticket,
-            Response::Acquired {
-                ranges,
-                lock_duration_ms,
-                next,
-            },
-        );
+        let (ranges, has_revoked_lock, barrier) = acquired.unwrap_or_default();
+        let response = Response::Acquired {
+            ranges,
+            lock_duration_ms: settings.lock_duration_ms,
+            next: self.position(&slot, self.unfinished_max(key, &settings)),
+        };
+        if has_revoked_lock {
+            self.defer(ticket, key, GroupResponse::Queue(response));
+        } else {
+            self.respond_after(barrier, ticket, response);
+        }
         Ok(())
     }
 

@@ -250,7 +250,7 @@ impl GroupCoordinator<'_> {
                 None => StoredPartition::starting_at(group.committed(*partition)?.offset, None),
             };
             let mut loaded = stored.load(self.context.now, &self.queue_settings(key));
-            loaded.start_written_end = group.written_end;
+            loaded.delivery_barrier = group.written_end;
             let queues = &mut self.state.queues;
             queues.ledger.change(key.as_str(), loaded.bytes(), 0);
             queues.partitions.insert(slot.clone(), loaded);

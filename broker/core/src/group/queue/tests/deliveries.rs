@@ -165,6 +165,42 @@ fn a_watch_ends_when_an_earlier_record_becomes_available() {
     );
 }
 
+/// A successor may have inherited the lock, and renewed it or accepted its record.
+#[test]
+fn the_end_of_a_lock_is_committed_before_its_record_is_delivered_again() {
+    let endings: [fn(&mut Queue); 4] = [
+        |queue| queue.0.advance(30_000),
+        // The acquisition itself ends the lock.
+        |queue| queue.0.context.now.monotonic_ms += 30_000,
+        |queue| {
+            queue.0.commits_paused = false;
+            queue.0.restart();
+            queue.0.commits_paused = true;
+            queue.0.advance(30_000);
+        },
+        |queue| {
+            let request = group::Request::Queue(Request::CloseSession(1));
+            queue.0.send("q", request);
+        },
+    ];
+    for (index, (end_lock, count)) in endings.into_iter().zip([2, 2, 1, 2]).enumerate() {
+        let mut queue = Queue::new(&[]);
+        queue.acquire(1, 0..1);
+        queue.0.advance(limits::LOCK_STORED_AFTER_MS);
+        queue.0.commits_paused = true;
+        end_lock(&mut queue);
+        let request = Request::Acquire(Box::new(acquisition(2, 0..1)));
+        let ticket = queue.0.send("q", group::Request::Queue(request));
+        assert_eq!(queue.0.take_response(ticket), None, "{index}");
+        // However long the commit takes, it uses up no delivery.
+        queue.0.advance(30_000);
+        queue.0.commits_paused = false;
+        queue.0.run(Vec::new());
+        assert!(queue.0.take_response(ticket).is_some());
+        assert_eq!(queue.acquire(2, 0..1), [(0..1, count)], "{index}");
+    }
+}
+
 #[test]
 fn full_memory_stops_only_new_records() {
     let mut queue = Queue::with_config(
@@ -174,10 +210,12 @@ fn full_memory_stops_only_new_records() {
             ..GroupConfig::default()
         },
     );
-    queue.acquire(1, 0..1_500);
+    let end = queue.acquire(1, 0..2_000)[0].0.end;
+    let bytes = queue.0.coordinator.memory_bytes();
+    assert!((48 << 10..64 << 10).contains(&bytes), "{bytes}");
     assert_eq!(queue.position(), Position::Full);
     queue.acknowledge(1, 0..1, Outcome::Release).unwrap();
     assert_eq!(queue.acquire(1, 0..2_000), [(0..1, 2)]);
-    queue.acknowledge(1, 0..1_500, Outcome::Accept).unwrap();
-    assert_eq!(queue.position(), at(1_500));
+    queue.acknowledge(1, 0..end, Outcome::Accept).unwrap();
+    assert_eq!(queue.position(), at(end));
 }

@@ -124,6 +124,17 @@ fn a_key_is_freed_only_by_a_commit() {
     assert_eq!(queue.drain(2, "abbac"), [0, 1, 4]);
 }
 
+/// A successor may read a replica that still has the compacted records.
+#[test]
+fn skipped_offsets_are_committed_before_a_later_record_is_delivered() {
+    let mut queue = Queue::new(&[ORDERED]);
+    queue.0.commits_paused = true;
+    assert_eq!(queue.drain(1, "a b-c"), [0, 3]);
+    queue.0.commits_paused = false;
+    queue.0.run(Vec::new());
+    assert_eq!(queue.drain(1, "a b-c"), [2, 4]);
+}
+
 #[test]
 fn a_successor_reads_the_keys_of_waiting_records_before_it_delivers() {
     let log = "abab";
