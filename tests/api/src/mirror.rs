@@ -106,6 +106,24 @@ impl Harness {
         .await
     }
 
+    /// Pauses the topic `t`, which must have one partition, so that it misses what its source deletes.
+    /// A first copy misses nothing, and a fetch in flight would still bring the records.
+    pub async fn stop_copying_t(&self) {
+        let is_mirroring =
+            |it: &v1::MirroredTopic| it.source_topic == "t" && it.state() == MirrorState::Mirroring;
+        self.await_mirror("the first copy ends", |it| {
+            it.topics.iter().any(is_mirroring)
+        })
+        .await;
+        let pause = message!(PauseMirrorRequest {
+            name: NAME,
+            topics: ["t".to_owned()]
+        });
+        self.mirrors().pause_mirror(pause).await.unwrap();
+        let stopped = format!("mirror_stopped_partitions{{mirror=\"{NAME}\"}} 1");
+        self.await_samples(&[&stopped]).await;
+    }
+
     pub async fn await_problem(&self, text: &str) -> v1::Mirror {
         self.await_mirror(text, |it| it.problems.iter().any(|it| it.contains(text)))
             .await

@@ -11,8 +11,7 @@ use headwater_api_tests::mirror::{NAME, Sources, WAIT, everything, start_source}
 use headwater_core::group::Baseline;
 use headwater_core::metadata::{EventKind, SourceRegistry};
 use headwater_core::schemas::SchemaId;
-use headwater_proto::v1::DeliveryOutcome::Accept;
-use headwater_proto::v1::{self, MirrorState};
+use headwater_proto::v1::{self, DeliveryOutcome::Accept};
 use headwater_record::Offset;
 use headwater_wait::observe;
 
@@ -75,15 +74,7 @@ async fn fill_primary(primary: &mut Harness) {
 
 async fn miss_record(primary: &mut Harness, standby: &mut Harness) {
     await_records(standby, 1).await;
-    let pause = message!(PauseMirrorRequest {
-        name: NAME,
-        topics: ["t".to_owned()]
-    });
-    standby.mirrors().pause_mirror(pause).await.unwrap();
-    let is_paused = |it: &v1::MirroredTopic| it.state() == MirrorState::Paused && it.lag.is_none();
-    standby
-        .await_mirror("the copy stops", |it| it.topics.iter().any(is_paused))
-        .await;
+    standby.stop_copying_t().await;
     primary.produce("t", 0, &["missed", "shared"]).await;
     assert_eq!(primary.delete_before(2).await, None);
     let resume = message!(ResumeMirrorRequest { name: NAME });

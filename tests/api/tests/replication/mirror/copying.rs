@@ -104,17 +104,11 @@ async fn the_log_start_follows_and_missed_records_are_a_finding() {
     copy.await_state(MirrorState::Mirroring).await;
     assert!(!has_finding(&copy, FindingReason::MirrorRecordsMissed));
 
-    let request = message!(PauseMirrorRequest {
-        name: NAME,
-        topics: ["t".to_owned()]
-    });
-    copy.mirrors().pause_mirror(request).await.unwrap();
+    copy.stop_copying_t().await;
     assert_eq!(
         copy.await_state(MirrorState::Paused).await.topics[0].lag,
         None
     );
-    copy.await_samples(&["mirror_stopped_partitions{mirror=\"old\"} 1"])
-        .await;
     source.produce("t", 0, &["missed", "f"]).await;
     source.delete_before(5).await;
     copy.mirrors()

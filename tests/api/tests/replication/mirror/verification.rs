@@ -33,22 +33,13 @@ async fn assert_uncompared(copy: &Harness, offsets: std::ops::Range<i64>, cause:
     assert_eq!(gap.start_offset..gap.end_offset, offsets);
 }
 
-async fn pause(copy: &Harness) {
-    let request = message!(PauseMirrorRequest {
-        name: NAME,
-        topics: ["t".to_owned()]
-    });
-    copy.mirrors().pause_mirror(request).await.unwrap();
-}
-
 #[tokio::test]
 async fn uncopied_and_missed_records_are_never_equal() {
     let (mut source, sources) = start_source(&[]).await;
     source.create("t", 1).await;
     source.produce("t", 0, &["a"]).await;
     let copy = start_copy(&sources, &[]).await;
-    copy.await_state(MirrorState::Mirroring).await;
-    pause(&copy).await;
+    copy.stop_copying_t().await;
     source.produce("t", 0, &["b", "c"]).await;
     assert_uncompared(&copy, 1..3, "paused").await;
 
