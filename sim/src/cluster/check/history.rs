@@ -193,7 +193,10 @@ impl History {
             is_contiguous,
             "{machine} has a batch at {offset}, where none begins"
         );
-        self.gaps.check_new(machine, &batch, self.first_epoch);
+        // An incomplete history ends at the leader's log start, which may lie inside this batch.
+        let readable = offset.max(self.end);
+        self.gaps
+            .check_new(machine, &batch, readable, self.first_epoch);
         self.check_sequence(&batch);
         if !self.is_internal && !self.is_mirrored(&batch) && !header.is_control() {
             let id = BatchId::of(&batch);

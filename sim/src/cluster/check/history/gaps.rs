@@ -64,16 +64,16 @@ impl GapHistory {
         header.is_filler() && header.producer.is_none() && self.recorded.iter().any(ends_gap)
     }
 
-    /// Checks a batch that the history does not have yet. `first_epoch` is the first leader epoch
-    /// after the last disaster.
+    /// Checks a batch that the history does not have yet, from `offset` on. `first_epoch` is the first
+    /// leader epoch after the last disaster.
     pub(super) fn check_new(
         &mut self,
         machine: MachineId,
         batch: &Batch,
+        offset: Offset,
         first_epoch: LeaderEpoch,
     ) {
         let header = batch.header();
-        let offset = header.base_offset;
         // A batch from before the last disaster may reuse an offset. A quorum recovery keeps the
         // surviving broker's whole log, including uncommitted records at offsets where another
         // leader has committed different ones. The survivor's metadata may be too old to identify
