@@ -162,7 +162,7 @@ impl Replica {
         self.local.supersede_copies_before_loss();
         self.local.drop_superseded_copies(&mut outputs);
         if matches!(self.role, Role::Follower(_)) {
-            self.local.forget_tiered_transactions();
+            self.local.forget_transactions_without_records();
         }
         self.local.persist_committed(context, &mut outputs);
         if fetch != self.fetch {

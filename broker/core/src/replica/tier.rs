@@ -144,11 +144,12 @@ impl LocalLog {
         }
     }
 
-    /// Forgets the open transactions whose batches are only in the tier. They have ended, because
-    /// an upload waits for the marker, but a loss may have removed that marker. A leader that no
-    /// longer has their batches writes no other, so a follower would wait for one forever.
-    pub(super) fn forget_tiered_transactions(&mut self) {
-        let end = self.tier_range.end.min(self.log.local_start());
+    /// Forgets the open transactions whose records are deleted, or are only in the tier. The latter
+    /// have ended, because an upload waits for the marker, but a loss may have removed that marker. A
+    /// leader that no longer has their batches writes no other, so a follower would wait for one forever.
+    pub(super) fn forget_transactions_without_records(&mut self) {
+        let tiered_end = self.tier_range.end.min(self.log.local_start());
+        let end = tiered_end.max(self.log.log_start());
         self.log.forget_transactions_below(end);
     }
 

@@ -636,6 +636,36 @@ fn a_follower_drops_tiered_batches_whose_marker_may_replace_a_lost_one() {
     }
 }
 
+/// A leader that was copied after the deletion does not know the transaction, so no marker may come.
+#[test]
+fn a_follower_forgets_an_open_transaction_once_all_its_records_are_deleted() {
+    let producer = ProducerIdentity {
+        id: 7,
+        epoch: 0,
+        base_sequence: 0,
+    };
+    let open = batch_of(3, Some(producer)).with_transactional(true);
+    let mut batches = vec![
+        open.stamped(at(0), LeaderEpoch(2)),
+        batch_of(1, None).stamped(at(3), LeaderEpoch(2)),
+    ];
+    let mut follower = Harness::open(Arc::new(SimDisk::new(8)), config(Durability::Fsync));
+    follower.run(follow_after_loss(2, 0));
+    for (log_start, stable) in [(0, 0), (2, 2), (3, 4)] {
+        follower.run(Input::Replicate(FetchedRecords {
+            leader_epoch: LeaderEpoch(2),
+            batches: std::mem::take(&mut batches).into(),
+            append_time_ms: START_MS,
+            append_markers: Vec::new(),
+            high_watermark: at(4),
+            log_start: at(log_start),
+            tombstone_removal_offset: at(0),
+            referenced_end: None,
+        }));
+        assert_eq!(follower.replica.last_stable_offset(), at(stable));
+    }
+}
+
 #[test]
 fn batches_whose_outcome_is_in_the_tier_are_unstable_until_they_are_dropped() {
     let config = ReplicaConfig {
