@@ -47,6 +47,9 @@ pub enum TierError {
     /// The compaction pass that the job belongs to has ended.
     #[error("the compaction pass was cancelled")]
     Cancelled,
+    /// The job was planned in an earlier leader epoch of its partition.
+    #[error("the leader epoch has ended before the job started")]
+    LeaderEpochEnded,
     /// Another cluster has adopted this cluster's objects.
     #[error("the objects of this cluster were adopted by cluster {adopter}; the tier is read only")]
     Fenced {

@@ -84,7 +84,7 @@ impl Driver {
             Action::WriteManifest(job) => {
                 self.begin_write(job.key);
                 self.spawn(JobClass::Small, async move {
-                    let result = match ready {
+                    let result = match ready.and_then(|()| parts.check_leader_epoch(&job)) {
                         Err(error) => Err(error),
                         Ok(()) => parts.tier.write_manifest(&job).await,
                     };
@@ -158,6 +158,15 @@ impl DriverParts {
             Err(self.unavailable(
                 "the object store has not passed the conditional write and ownership checks yet",
             ))
+        }
+    }
+
+    /// Fails if the job has waited beyond its leader epoch. The next leader may have collected the
+    /// job's uploads, and a restore would still prefer its manifest to the head.
+    fn check_leader_epoch(&self, job: &CommitJob) -> Result<(), TierError> {
+        match self.host.image().partition(job.key) {
+            Some(it) if it.leader_epoch > job.leader_epoch => Err(TierError::LeaderEpochEnded),
+            _ => Ok(()),
         }
     }
 

@@ -245,7 +245,9 @@ pub(super) fn check_segment(
     entry: &Entry,
 ) {
     let object = entry.object_key(key);
-    let bytes = &bucket.get(&object).expect("a head's objects exist").bytes;
+    let Some(bytes) = bucket.get(&object).map(|it| &it.bytes) else {
+        panic!("a head references the missing {object}");
+    };
     let checksummed = entry.segment_bytes as usize + entry.footer_bytes as usize;
     assert!(
         bytes.len() as u64 == entry.object_bytes() && crc32c(&bytes[..checksummed]) == entry.crc,
