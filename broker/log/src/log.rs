@@ -255,7 +255,7 @@ impl Log {
 
     /// Returns the base offset of the producer's last batch, if the log knows the producer.
     pub fn last_batch_of(&self, producer_id: i64) -> Option<Offset> {
-        Some(self.producers.last_batch_of(producer_id)?.base_offset)
+        self.producers.last_batch_of(producer_id)
     }
 
     pub fn producer_count(&self) -> usize {

@@ -191,8 +191,8 @@ impl Producers {
         self.by_id.len()
     }
 
-    pub(crate) fn last_batch_of(&self, id: i64) -> Option<AppendedBatch> {
-        Some(self.by_id.get(&id)?.newest().appended())
+    pub(crate) fn last_batch_of(&self, id: i64) -> Option<Offset> {
+        Some(self.by_id.get(&id)?.newest().base_offset)
     }
 
     pub(crate) fn may_have_forgotten(&self, id: i64) -> bool {

@@ -136,7 +136,7 @@ impl Log {
         self.first_base_from(self.local_start)
     }
 
-    fn first_base_from(&self, start: Offset) -> Offset {
+    pub(crate) fn first_base_from(&self, start: Offset) -> Offset {
         self.segments
             .iter()
             .find(|segment| start < segment.end_offset())
@@ -161,7 +161,7 @@ impl Log {
         self.has_segment_below_start() || self.unused_replaced_segment().is_some()
     }
 
-    fn durable_local_start(&self) -> Offset {
+    pub(crate) fn durable_local_start(&self) -> Offset {
         self.shared.durable_starts().local.min(self.local_start)
     }
 

@@ -309,27 +309,19 @@ impl Log {
             .reduce(|a, b| a.start.min(b.start)..a.end.max(b.end))
     }
 
-    /// Forgets the oldest open transactions, as long as all their records are below `end`.
-    pub fn forget_transactions_below(&mut self, end: Offset) {
+    /// Forgets the oldest open transactions, as long as all their batches are in removed segments.
+    ///
+    /// The first segment may have batches below the log start, or one that spans it. Their
+    /// transactions stay open, because compaction and readers would otherwise take them as committed.
+    pub fn forget_removed_transactions(&mut self) {
+        let end = self.first_base_from(self.durable_local_start());
+        let state = &mut self.producers.transactions;
         loop {
-            let oldest = self.transactions().oldest_first().next().copied();
-            match oldest.filter(|open| self.is_wholly_below(open, end)) {
-                Some(open) => self.producers.transactions.remove_open(open.producer_id),
+            let oldest = state.oldest_first().next().copied();
+            match oldest.filter(|open| open.last_offset < end) {
+                Some(open) => state.remove_open(open.producer_id),
                 None => return,
             };
-        }
-    }
-
-    /// Whether all records of `open` are known to be below `end`, which may lie inside a batch.
-    fn is_wholly_below(&self, open: &OpenTransaction, end: Offset) -> bool {
-        match self.producers.last_batch_of(open.producer_id) {
-            Some(batch) if batch.base_offset == open.last_offset => batch.last_offset < end,
-            // The batch's length is forgotten, but no batch spans two segments.
-            _ => {
-                let mut starts = self.segments.iter().map(|it| it.base_offset());
-                let next = starts.find(|start| open.last_offset < *start);
-                next.is_some_and(|start| start <= end)
-            }
         }
     }
 

@@ -144,15 +144,6 @@ impl LocalLog {
         }
     }
 
-    /// Forgets the open transactions whose records are deleted, or are only in the tier. The latter
-    /// have ended, because an upload waits for the marker, but a loss may have removed that marker. A
-    /// leader that no longer has their batches writes no other, so a follower would wait for one forever.
-    pub(super) fn forget_transactions_without_records(&mut self) {
-        let tiered_end = self.tier_range.end.min(self.log.local_start());
-        let end = tiered_end.max(self.log.log_start());
-        self.log.forget_transactions_below(end);
-    }
-
     /// Resets the log of the leader of `epoch` to the end of the tier. Blocking.
     pub(super) fn reset_to_tier_end(&mut self, epoch: LeaderEpoch) -> Result<(), LogError> {
         if !self.is_behind_tier() || self.failed {

@@ -161,23 +161,26 @@ fn a_truncated_abort_opens_its_transaction_again() {
     );
 }
 
-/// A deletion of records can move the log start into a batch.
 #[test]
-fn a_transaction_is_forgotten_only_if_none_of_its_records_is_left() {
-    let Writer {
-        fixture, mut log, ..
-    } = Writer::new();
-    let identity = ProducerIdentity {
-        id: 0,
-        epoch: 0,
-        base_sequence: 0,
-    };
-    let batch = keyed(&[(0, Some(0)), (1, Some(1))]).produced_by(identity);
-    fixture.append(&mut log, &batch.with_transactional(true));
-    log.forget_transactions_below(Offset::new(1));
-    assert_eq!(log.last_stable_offset(log.end()), Offset::ZERO);
-    log.forget_transactions_below(Offset::new(2));
-    assert_eq!(log.last_stable_offset(log.end()), log.end());
+fn a_transaction_is_forgotten_only_once_its_segment_is_removed() {
+    let mut writer = Writer::new();
+    writer.send(0, 0);
+    writer.send(1, 1);
+    writer.end(1, TransactionOutcome::Commit);
+    seal(&writer.fixture, &mut writer.log);
+    writer.send(1, 2);
+    writer.end(1, TransactionOutcome::Commit);
+    let log = &mut writer.log;
+    let mut stable = Vec::new();
+    for start in [1, 3] {
+        let job = log.advance_start(Offset::new(start)).unwrap();
+        log.forget_removed_transactions();
+        stable.push(log.last_stable_offset(log.end()).get());
+        job.run().unwrap();
+        log.forget_removed_transactions();
+        stable.push(log.last_stable_offset(log.end()).get());
+    }
+    assert_eq!(stable, [1, 1, 3, 5]);
 }
 
 #[test]

@@ -649,7 +649,9 @@ fn a_follower_forgets_an_open_transaction_once_all_its_records_are_deleted() {
         open.stamped(at(0), LeaderEpoch(2)),
         batch_of(1, None).stamped(at(3), LeaderEpoch(2)),
     ];
-    let mut follower = Harness::open(Arc::new(SimDisk::new(8)), config(Durability::Fsync));
+    let mut config = config(Durability::Fsync);
+    config.log.segment_bytes = 64;
+    let mut follower = Harness::open(Arc::new(SimDisk::new(8)), config);
     follower.run(follow_after_loss(2, 0));
     for (log_start, stable) in [(0, 0), (2, 2), (3, 4)] {
         follower.run(Input::Replicate(FetchedRecords {
