@@ -52,6 +52,9 @@ pub(in crate::cluster) struct History {
     /// For each producer, the base sequences that a leader has acknowledged without waiting for its
     /// followers (`acks=1`).
     pub(super) acknowledged_sequences: BTreeMap<i64, BTreeSet<i32>>,
+    /// Acknowledgements by a leader that is recovering from a loss. The history does not follow such a
+    /// leader, but it can complete the appends of its own previous epoch.
+    unchecked_acknowledgements: Vec<(LeaderEpoch, BatchId, Offset)>,
     /// The first leader epoch after the last disaster.
     pub(in crate::cluster) first_epoch: LeaderEpoch,
     /// The end of the records that were restored or recovered after the last disaster.
@@ -307,8 +310,27 @@ impl History {
         {
             self.producers_since_loss.remove(&producer.id);
         }
-        if request.acks == Acks::All && self.covers(epoch) && !self.is_unknown_at(offset) {
-            let (id, committed) = (request.id, self.offsets.get(&request.id));
+        if request.acks != Acks::All {
+            return;
+        }
+        if self.loss_epoch > self.started_epoch {
+            self.unchecked_acknowledgements
+                .push((epoch, request.id, offset));
+        } else {
+            self.check_committed_at(epoch, request.id, offset);
+        }
+    }
+
+    /// Call this once the history has all committed batches of the current leader.
+    pub(super) fn check_earlier_acknowledgements(&mut self) {
+        for (epoch, id, offset) in std::mem::take(&mut self.unchecked_acknowledgements) {
+            self.check_committed_at(epoch, id, offset);
+        }
+    }
+
+    fn check_committed_at(&self, epoch: LeaderEpoch, id: BatchId, offset: Offset) {
+        if self.covers(epoch) && !self.is_unknown_at(offset) {
+            let committed = self.offsets.get(&id);
             assert_eq!(
                 committed,
                 Some(&offset),

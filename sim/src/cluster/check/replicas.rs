@@ -86,6 +86,9 @@ impl Simulation {
             position = slice.next_offset;
         }
         local.compared_end.set(position);
+        if state.leading_epoch.is_some() {
+            history.check_earlier_acknowledgements();
+        }
         if known_end < history.end {
             self.check_mirrored_history(key, known_end);
         }
