@@ -309,12 +309,13 @@ impl Log {
             .reduce(|a, b| a.start.min(b.start)..a.end.max(b.end))
     }
 
-    /// Forgets the oldest open transactions, as long as all their batches are in removed segments.
+    /// Forgets the oldest open transactions, as long as all their batches are below `end` and in removed
+    /// segments.
     ///
     /// The first segment may have batches below the log start, or one that spans it. Their
     /// transactions stay open, because compaction and readers would otherwise take them as committed.
-    pub fn forget_removed_transactions(&mut self) {
-        let end = self.first_base_from(self.durable_local_start());
+    pub fn forget_removed_transactions(&mut self, end: Offset) {
+        let end = end.min(self.first_base_from(self.durable_local_start()));
         let state = &mut self.producers.transactions;
         loop {
             let oldest = state.oldest_first().next().copied();

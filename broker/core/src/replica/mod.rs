@@ -161,10 +161,8 @@ impl Replica {
         }
         self.local.supersede_copies_before_loss();
         self.local.drop_superseded_copies(&mut outputs);
-        // A loss may have removed a transaction's marker. A leader that no longer has its batches writes
-        // no other, so a follower would wait for one forever.
         if matches!(self.role, Role::Follower(_)) {
-            self.local.log.forget_removed_transactions();
+            self.local.forget_removed_transactions();
         }
         self.local.persist_committed(context, &mut outputs);
         if fetch != self.fetch {

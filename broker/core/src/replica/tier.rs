@@ -144,6 +144,14 @@ impl LocalLog {
         }
     }
 
+    /// Forgets the open transactions whose batches are deleted, or are only in the tier. The latter
+    /// have ended, because an upload waits for the marker, but a loss may have removed that marker. A
+    /// leader that no longer has their batches writes no other, so a follower would wait for one forever.
+    pub(super) fn forget_removed_transactions(&mut self) {
+        let end = self.tier_range.end.max(self.log.log_start());
+        self.log.forget_removed_transactions(end);
+    }
+
     /// Resets the log of the leader of `epoch` to the end of the tier. Blocking.
     pub(super) fn reset_to_tier_end(&mut self, epoch: LeaderEpoch) -> Result<(), LogError> {
         if !self.is_behind_tier() || self.failed {

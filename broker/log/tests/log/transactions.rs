@@ -174,10 +174,10 @@ fn a_transaction_is_forgotten_only_once_its_segment_is_removed() {
     let mut stable = Vec::new();
     for start in [1, 3] {
         let job = log.advance_start(Offset::new(start)).unwrap();
-        log.forget_removed_transactions();
+        log.forget_removed_transactions(log.log_start());
         stable.push(log.last_stable_offset(log.end()).get());
         job.run().unwrap();
-        log.forget_removed_transactions();
+        log.forget_removed_transactions(log.log_start());
         stable.push(log.last_stable_offset(log.end()).get());
     }
     assert_eq!(stable, [1, 1, 3, 5]);
