@@ -106,7 +106,7 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::QueueRespondsBeforeCommit, Queues, 1),
     (Bug::QueueDoneBeforeDeadLetter, Queues, 5),
     (Bug::QueueRewriteForgetsRanges, Queues, 1),
-    (Bug::QueueAcceptsStaleReceipt, Queues, 16),
+    (Bug::QueueAcceptsStaleReceipt, Queues, 717_207_089_460),
     (Bug::QueueFreesKeyBeforeCommit, Queues, 1),
     (Bug::QueueIgnoresUnreadKeys, Queues, 1),
     (Bug::QueueIgnoresDeliveryTime, Queues, 1),
