@@ -180,7 +180,7 @@ async fn a_partition_that_fails_on_one_page_is_read_on_a_later_one() {
     let site = Site::of(&brokers[0]);
     brokers[2].kill();
     let page = site.get("/records?topic=flights&from=begin").await;
-    assert!(page.text.contains("is incomplete"));
+    assert!(page.text.contains("is incomplete"), "{}", page.text);
     brokers[2].restart();
     let found = follow_pages(&site, page).await;
     assert_eq!((found.len(), BTreeSet::from_iter(&found).len()), (842, 842));

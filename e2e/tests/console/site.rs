@@ -5,6 +5,7 @@ use std::time::Duration;
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
 use headwater_proto::internal::v1::resource_service_client::ResourceServiceClient;
 use headwater_proto::internal::v1::{ManagedName, ReportResourcesRequest, Resources};
+use headwater_wait::Wait;
 use reqwest::{Method, RequestBuilder, redirect};
 use tempfile::TempDir;
 
@@ -22,8 +23,19 @@ pub(crate) fn options(extra: &[&str]) -> BrokerOptions {
     }
 }
 
+/// A broker that joins is ready before it is unfenced. A topic that is created in between may get no
+/// replica on it.
+pub(crate) fn start_unfenced(options: [BrokerOptions; 3]) -> (Vec<Broker>, TempDir) {
+    let (brokers, secret) = start_cluster(options);
+    Wait::seconds(60).until_blocking("the brokers that joined are unfenced", || {
+        let mut joined = brokers.iter().skip(1);
+        joined.all(|it| it.log().contains("this broker is unfenced"))
+    });
+    (brokers, secret)
+}
+
 pub(crate) fn three_brokers(extra: &[&str]) -> (Vec<Broker>, TempDir) {
-    start_cluster([(); 3].map(|()| {
+    start_unfenced([(); 3].map(|()| {
         let mut options = options(extra);
         options
             .settings

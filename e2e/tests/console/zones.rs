@@ -4,12 +4,12 @@
 use headwater_client::{
     Client, ClientConfig, Position, ProducerConfig, ProducerRecord, TransactionConfig,
 };
-use headwater_e2e::{Broker, start_cluster};
+use headwater_e2e::Broker;
 use headwater_wait::{Wait, observe};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::site::{Page, Site, options};
+use crate::site::{Page, Site, options, start_unfenced};
 
 const WAIT: Wait = Wait::seconds(60).every_ms(100);
 const VALUE_BYTES: usize = 100 << 10;
@@ -45,7 +45,7 @@ async fn call(broker: &Broker, rack: &str, method: &str, body: Value) -> Page {
 #[tokio::test(flavor = "multi_thread")]
 async fn bytes_between_zones_are_counted_once_by_cause() {
     let racks = ["rack=a", "rack=b", "rack=c"];
-    let (brokers, _secret) = start_cluster(racks.map(|rack| options(&[rack])));
+    let (brokers, _secret) = start_unfenced(racks.map(|rack| options(&[rack])));
     let first = &brokers[0];
     first.run("topic create t --partitions 2 --replication-factor 1");
     first.run("cluster move t 0 --to 1 --yes --wait");
