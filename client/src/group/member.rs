@@ -203,6 +203,10 @@ impl Member {
         &self.open_message.member_id
     }
 
+    pub(super) fn is_static(&self) -> bool {
+        !self.open_message.instance_id.is_empty()
+    }
+
     pub(super) fn assignment(&self) -> Vec<GroupPartition> {
         self.partitions.keys().cloned().collect()
     }

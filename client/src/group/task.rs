@@ -142,7 +142,10 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                     continue;
                 }
                 let mut member = shared.member.lock();
-                if error.reason() == "UNKNOWN_MEMBER" {
+                // No other consumer knows a dynamic member's id. So what has replaced it is one of
+                // its own earlier joins, which has arrived late.
+                let is_self_replaced = error.reason() == "MEMBER_REPLACED" && !member.is_static();
+                if error.reason() == "UNKNOWN_MEMBER" || is_self_replaced {
                     member.lose_partitions(&error.to_string());
                 } else if coordinator_changed {
                     tracing::debug!(?coordinator, "another broker coordinates the group");

@@ -13,6 +13,7 @@ use headwater_client::{
     Admin, Client, GroupConsumer, GroupEvent, Position, ProducerConfig, ProducerRecord,
 };
 use headwater_e2e::{Broker, Process, Program, seed};
+use headwater_proto::v1::{self, consumer_service_client::ConsumerServiceClient};
 use headwater_wait::{Wait, observe};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng};
@@ -295,4 +296,32 @@ async fn many_groups_are_measured() {
         since.elapsed()
     );
     drop(members);
+}
+
+/// A join that the consumer has given up can reach the coordinator after its next one.
+#[tokio::test]
+async fn a_consumer_that_is_replaced_under_its_own_id_joins_again() {
+    let broker = Broker::start();
+    let client = broker.client().await;
+    create(&client).await;
+    let mut consumer = client.group(GROUP).topic(TOPIC).build().await.unwrap();
+    let mut next_event = async || {
+        let event = tokio::time::timeout(Duration::from_secs(60), consumer.next_event()).await;
+        (event.unwrap().unwrap(), consumer.member_id())
+    };
+    let (event, member_id) = next_event().await;
+    assert!(matches!(event, GroupEvent::Assigned(_)), "{event:?}");
+    let late_join = v1::PollRequest {
+        group: GROUP.to_owned(),
+        topics: vec![TOPIC.to_owned()],
+        member_id,
+        max_wait_ms: Some(0),
+        ..v1::PollRequest::default()
+    };
+    let mut service = ConsumerServiceClient::connect(format!("http://{}", broker.endpoint()))
+        .await
+        .unwrap();
+    service.poll(late_join).await.unwrap();
+    assert!(matches!(next_event().await.0, GroupEvent::Lost(_)));
+    assert!(matches!(next_event().await.0, GroupEvent::Assigned(_)));
 }
