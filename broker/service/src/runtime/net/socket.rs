@@ -5,7 +5,7 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use socket2::SockRef;
 use tokio::io::{AsyncRead, ReadBuf};
@@ -17,7 +17,7 @@ use super::CloseHandle;
 use super::socket_writer::SocketWriter;
 use crate::runtime::limits::{
     SOCKET_RECEIVE_BUDGET_DIVISOR, SOCKET_RECEIVE_BYTES, SOCKET_RECEIVE_CHECK_BYTES,
-    SOCKET_SEND_BUDGET_DIVISOR,
+    SOCKET_RECEIVE_GROWTH_DELAY, SOCKET_SEND_BUDGET_DIVISOR,
 };
 
 /// The memory with which the buffers of fast clients may grow.
@@ -54,6 +54,8 @@ pub(super) struct SocketReader {
     reserved: Option<OwnedSemaphorePermit>,
     /// Bytes that were read since the size of the receive buffer was last checked.
     unchecked_bytes: usize,
+    /// Set while each read is checked. See [`SOCKET_RECEIVE_GROWTH_DELAY`].
+    large_read_at: Option<Instant>,
 }
 
 /// Splits a socket into its halves. With a budget, both of its buffers are bounded.
@@ -68,6 +70,7 @@ pub(super) fn split(
         close_handle,
         reserved: budget.and_then(|it| it.receive.clone().try_acquire_many_owned(0).ok()),
         unchecked_bytes: 0,
+        large_read_at: None,
     };
     let send_budget = budget.map(|it| it.send.clone());
     (reader, SocketWriter::new(writer, send_budget))
@@ -105,8 +108,16 @@ impl AsyncRead for SocketReader {
     ) -> Poll<io::Result<()>> {
         let filled = buffer.filled().len();
         ready!(Pin::new(&mut self.half).poll_read(context, buffer))?;
-        self.unchecked_bytes += buffer.filled().len() - filled;
-        if self.unchecked_bytes >= SOCKET_RECEIVE_CHECK_BYTES {
+        let bytes = buffer.filled().len() - filled;
+        let follows_large_read = self.large_read_at.is_some();
+        self.large_read_at = if bytes >= SOCKET_RECEIVE_CHECK_BYTES {
+            Some(Instant::now())
+        } else {
+            self.large_read_at
+                .filter(|at| at.elapsed() < SOCKET_RECEIVE_GROWTH_DELAY)
+        };
+        self.unchecked_bytes += bytes;
+        if follows_large_read || self.unchecked_bytes >= SOCKET_RECEIVE_CHECK_BYTES {
             self.unchecked_bytes = 0;
             // The bytes have been read, so a failure here must not fail the read.
             drop(self.cover_receive_buffer());
