@@ -142,8 +142,9 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                     continue;
                 }
                 let mut member = shared.member.lock();
-                // No other consumer knows a dynamic member's id. So what has replaced it is one of
-                // its own earlier joins, which has arrived late.
+                // The coordinator reports `MEMBER_REPLACED` after another join with the same member id
+                // or instance id. Only this consumer knows its member id. Without an instance id, that
+                // join is therefore one of its own earlier attempts, and it is safe to join again.
                 let is_self_replaced = error.reason() == "MEMBER_REPLACED" && !member.is_static();
                 if error.reason() == "UNKNOWN_MEMBER" || is_self_replaced {
                     member.lose_partitions(&error.to_string());

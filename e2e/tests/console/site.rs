@@ -23,8 +23,8 @@ pub(crate) fn options(extra: &[&str]) -> BrokerOptions {
     }
 }
 
-/// A broker that joins is ready before it is unfenced. A topic that is created in between may get no
-/// replica on it.
+/// Starts a cluster, and waits until new topics get replicas on all its brokers. A broker that joins
+/// reports ready shortly before it is unfenced, and placement avoids fenced brokers.
 pub(crate) fn start_unfenced(options: [BrokerOptions; 3]) -> (Vec<Broker>, TempDir) {
     let (brokers, secret) = start_cluster(options);
     Wait::seconds(60).until_blocking("the brokers that joined are unfenced", || {

@@ -298,7 +298,8 @@ async fn many_groups_are_measured() {
     drop(members);
 }
 
-/// A join that the consumer has given up can reach the coordinator after its next one.
+/// When a broker fails, a consumer sends its join again. If the first request arrives last, it replaces
+/// the consumer's connection. A `Poll` with the same member id plays that late request.
 #[tokio::test]
 async fn a_consumer_that_is_replaced_under_its_own_id_joins_again() {
     let broker = Broker::start();

@@ -293,8 +293,9 @@ pub const SOCKET_RECEIVE_BUDGET_DIVISOR: u64 = 8;
 /// The kernel enlarges a receive buffer only when it is read. Its size is checked after this many
 /// bytes.
 pub const SOCKET_RECEIVE_CHECK_BYTES: usize = 16 << 10;
-/// The kernel enlarges a buffer at the first read that comes a round trip after a large one, however
-/// small it is. So each read is checked until one comes this long after the last large read.
+/// The kernel may enlarge a receive buffer only a round trip after a large read, during a later read
+/// of any size. So after a single read of [`SOCKET_RECEIVE_CHECK_BYTES`] or more, the buffer's size is
+/// checked after every read. That ends with the first read that comes at least this much later.
 pub const SOCKET_RECEIVE_GROWTH_DELAY: Duration = Duration::from_secs(1);
 /// A finding about memory stays for this long after its cause has ended, so that an operator or an
 /// alert can still see it.

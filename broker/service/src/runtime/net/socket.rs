@@ -54,7 +54,8 @@ pub(super) struct SocketReader {
     reserved: Option<OwnedSemaphorePermit>,
     /// Bytes that were read since the size of the receive buffer was last checked.
     unchecked_bytes: usize,
-    /// Set while each read is checked. See [`SOCKET_RECEIVE_GROWTH_DELAY`].
+    /// The time of the last large read, while the kernel may still enlarge the receive buffer because
+    /// of it. See [`SOCKET_RECEIVE_GROWTH_DELAY`].
     large_read_at: Option<Instant>,
 }
 
