@@ -129,8 +129,8 @@ fn full(
         Some(BusiestKey { offset, waiting }) if blocked > delayed + failed => (
             FindingReason::QueueBlockedByKey,
             format!(
-                "{partition} has {blocked} records that wait for their keys, and its limit is {limit}; \
-                 {waiting} of them wait behind offset {offset}, and {delayed} records wait for a retry or their delivery time"
+                "{partition} has {delayed} delayed and {blocked} blocked records, and its limit is {limit}; \
+                 {waiting} of them wait for their key behind offset {offset}"
             ),
             "read the record at that offset, which may be failing, delayed or one of very many with its key, and fix that",
         ),
