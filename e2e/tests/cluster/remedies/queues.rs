@@ -54,7 +54,11 @@ async fn a_higher_limit_lets_other_keys_pass_a_blocking_key() {
     let mut worker = client.worker("ordered").build().await.unwrap();
     let held = worker.next().await.unwrap();
 
-    remedies(&broker).apply("QUEUE_BLOCKED_BY_KEY", "queue edit");
+    let remedies = remedies(&broker);
+    let remedy = remedies.printed("QUEUE_BLOCKED_BY_KEY", "queue edit");
+    let report = broker.run("cluster health");
+    assert!(report.contains(" behind offset 0\n"), "{report}");
+    remedy.apply();
     assert_eq!(worker.next().await.unwrap().record().offset, 150);
     held.accept().await.unwrap();
 }
