@@ -6,21 +6,35 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::failure::{Exit, Failure, Outcome};
 
 /// Waits for SIGINT or SIGTERM and returns the matching exit code.
-pub(crate) async fn stop_signal() -> Exit {
-    let Ok(mut terminate) = signal(SignalKind::terminate()) else {
-        // Without a SIGTERM handler, fall back to Ctrl-C alone.
-        drop(tokio::signal::ctrl_c().await);
-        return Exit::Interrupt;
-    };
-    tokio::select! {
-        _ = tokio::signal::ctrl_c() => Exit::Interrupt,
-        _ = terminate.recv() => Exit::Terminated,
+///
+/// The call installs the handlers, not the first poll. Another branch of a `select!` may be polled
+/// first, and a signal during its work would then end the process without any cleanup.
+pub(crate) fn stop_signal() -> impl Future<Output = Exit> {
+    let interrupt = received(SignalKind::interrupt());
+    let terminate = received(SignalKind::terminate());
+    async {
+        tokio::select! {
+            () = interrupt => Exit::Interrupt,
+            () = terminate => Exit::Terminated,
+        }
+    }
+}
+
+fn received(kind: SignalKind) -> impl Future<Output = ()> {
+    let signals = signal(kind);
+    async {
+        match signals {
+            Ok(mut signals) => signals.recv().await.unwrap_or_default(),
+            // Without a handler, the signal keeps its default action and ends the process.
+            Err(_) => std::future::pending().await,
+        }
     }
 }
 
 /// Waits for a stop signal and returns it as the command's failure.
-pub(crate) async fn interrupted() -> Failure {
-    Failure::new("interrupted").exit(stop_signal().await)
+pub(crate) fn interrupted() -> impl Future<Output = Failure> {
+    let stop = stop_signal();
+    async { Failure::new("interrupted").exit(stop.await) }
 }
 
 /// Aborts the command on SIGINT or SIGTERM. Commands that need to report or clean up handle the
@@ -29,5 +43,33 @@ pub(crate) async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) 
     tokio::select! {
         outcome = command => outcome,
         stopped = interrupted() => Err(stopped),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// Runs in a process of its own, because other tests would get the signal too.
+    #[tokio::test]
+    async fn a_signal_before_the_first_poll_is_caught() {
+        const IS_ALONE: &str = "SIGNAL_TEST_IS_ALONE";
+        if std::env::var_os(IS_ALONE).is_none() {
+            let output = Command::new(std::env::current_exe().unwrap())
+                .arg("a_signal_before_the_first_poll_is_caught")
+                .env(IS_ALONE, "1")
+                .output()
+                .unwrap();
+            let report = String::from_utf8_lossy(&output.stdout);
+            assert!(report.contains(" 1 passed;"), "{output:?}");
+            return;
+        }
+        let (stop, interrupt) = (stop_signal(), interrupted());
+        let id = std::process::id().to_string();
+        assert!(Command::new("kill").arg(id).status().unwrap().success());
+        assert!(matches!(stop.await, Exit::Terminated));
+        drop(interrupt.await);
     }
 }

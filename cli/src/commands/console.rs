@@ -64,12 +64,13 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         }
         Location::Kubernetes(_) => {
             let local = session.forward_to_same_pod(address.port()).await?;
+            let stop = stop_signal();
             show(format!("http://{local}{}", link.path))?;
             session.ui.note(format!(
                 "forwarding {local} to {}; Ctrl-C ends it",
                 target.location
             ));
-            stop_signal().await;
+            stop.await;
             Ok(())
         }
     }

@@ -44,6 +44,7 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -> Outcome {
     let (brokers, forwards, pod) =
         crate::interruptible(start_forwards(args, kubernetes, session)).await?;
+    let stop = stop_signal();
     for (forward, remote_port) in &forwards {
         let protocol = protocol_suffix(*remote_port);
         session.ui.note(format!(
@@ -63,7 +64,7 @@ pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -
         }
     }
     // A stop signal is the normal exit, not an error.
-    stop_signal().await;
+    stop.await;
     session.ui.note("forwarding ended");
     Ok(())
 }

@@ -81,11 +81,11 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let started = Instant::now();
-    let stop = stop_signal();
-    tokio::pin!(stop);
     let servers = args.mirror.servers.as_deref();
     let is_mirroring = servers.is_some() || mirror::source_file(&args.local.data_dir).exists();
     let broker = LocalBroker::start(&args, is_mirroring, session.ui).await?;
+    let stop = stop_signal();
+    tokio::pin!(stop);
     let console = Console {
         session,
         endpoint: broker.endpoint(),
