@@ -46,6 +46,18 @@ pub(crate) async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) 
     }
 }
 
+/// Runs `read`, and exits the process if a stop signal arrives meanwhile.
+///
+/// A read that blocks the command's thread also blocks its `interruptible`. So a worker thread of the
+/// runtime waits for the signal. Nothing is cleaned up.
+pub(crate) fn read_interruptibly<T>(read: impl FnOnce() -> T) -> T {
+    let stop = stop_signal();
+    let exit = tokio::spawn(async { std::process::exit(stop.await as i32) });
+    let result = read();
+    exit.abort();
+    result
+}
+
 #[cfg(test)]
 mod tests {
     use std::process::Command;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::failure::Failure;
+use crate::signal::read_interruptibly;
 use crate::terminal::{self, control};
 
 /// Values of `--color`.
@@ -168,12 +169,13 @@ impl Ui {
             .fix("add --yes to the same command"));
         }
         let prompt = format!("{} {prompt} [y/N] ", self.err.yellow("?"));
-        // Errors in writing the prompt are ignored: only the reply that is read below determines
-        // the outcome.
-        let _ = terminal::write(std::io::stderr(), prompt.as_bytes());
         let mut reply = String::new();
-        std::io::stdin()
-            .read_line(&mut reply)
+        let ask = || {
+            // Errors in writing the prompt are ignored: only the reply determines the outcome.
+            let _ = terminal::write(std::io::stderr(), prompt.as_bytes());
+            std::io::stdin().read_line(&mut reply)
+        };
+        read_interruptibly(ask)
             .map_err(|error| Failure::new("cannot read the answer").why(error.to_string()))?;
         if matches!(reply.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
             return Ok(());

@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{Read as _, Write as _};
 use std::os::fd::FromRawFd as _;
+use std::process::Command;
 use std::ptr::null_mut;
 
 use headwater_test_support::cli::{Broker, program};
@@ -129,4 +130,26 @@ fn a_redrive_asks_again_before_it_skips_a_letter_that_has_arrived_since_its_ques
     assert_eq!(status.code(), Some(1));
     let dry_run = "headwater queue redrive jobs --skip-failed --dry-run";
     sh.says(dry_run, 0, "would skip 2 dead letters");
+}
+
+#[test]
+fn ctrl_c_ends_a_prompt_and_changes_nothing() {
+    let broker = Broker::start();
+    let (user, terminal) = open_terminal();
+    let mut delete = program()
+        .args(["topic", "delete", "flights", "--endpoint", &broker.endpoint])
+        .stdin(terminal.try_clone().unwrap())
+        .stdout(terminal.try_clone().unwrap())
+        .stderr(terminal)
+        .spawn()
+        .unwrap();
+    let screen = read_until(&user, b']');
+    assert!(screen.ends_with("[y/N"), "{screen}");
+    let id = delete.id().to_string();
+    let killed = Command::new("kill").args(["-INT", &id]).status();
+    assert!(killed.unwrap().success());
+    let status =
+        Wait::seconds(20).until_blocking("the program ends", || delete.try_wait().unwrap());
+    assert_eq!(status.code(), Some(130));
+    broker.run(&["topic", "describe", "flights"]).exits(0);
 }
