@@ -48,8 +48,8 @@ pub(crate) async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) 
 
 /// Runs `read`, and exits the process if a stop signal arrives meanwhile.
 ///
-/// A read that blocks the command's thread also blocks its `interruptible`. So a worker thread of the
-/// runtime waits for the signal. Nothing is cleaned up.
+/// `interruptible` polls the command and the signal in one task, so it sees no signal while a read
+/// blocks that task. Here a worker thread of the runtime waits for the signal. No destructor runs.
 pub(crate) fn read_interruptibly<T>(read: impl FnOnce() -> T) -> T {
     let stop = stop_signal();
     let exit = tokio::spawn(async { std::process::exit(stop.await as i32) });
@@ -64,7 +64,8 @@ mod tests {
 
     use super::*;
 
-    /// Runs in a process of its own, because other tests would get the signal too.
+    /// Sends SIGTERM to its own process. It runs alone in a new one, because other tests would get
+    /// the signal too.
     #[tokio::test]
     async fn a_signal_before_the_first_poll_is_caught() {
         const IS_ALONE: &str = "SIGNAL_TEST_IS_ALONE";

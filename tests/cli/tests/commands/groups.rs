@@ -1,8 +1,10 @@
 //! Consumer groups from the command line.
 
 use std::io::{BufRead, BufReader};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
+use std::time::Duration;
 
+use headwater_test_support::Process;
 use headwater_test_support::cli::{Broker, program};
 
 #[test]
@@ -62,18 +64,18 @@ fn group_reads_each_record_once_and_can_be_reset() {
 #[test]
 fn member_leaves_its_group_on_sigterm() {
     let broker = Broker::start();
-    let mut member = program()
-        .args(["consume", "flights", "-g", "billing", "--endpoint"])
-        .arg(&broker.endpoint)
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("the program starts");
-    let stdout = member.stdout.take().expect("it is piped");
+    let mut member = Process::start(
+        program()
+            .args(["consume", "flights", "-g", "billing", "--endpoint"])
+            .arg(&broker.endpoint)
+            .stdout(Stdio::piped()),
+    )
+    .expect("the program starts");
+    let stdout = member.take_stdout().expect("it is piped");
     let mut records = BufReader::new(stdout).lines();
     assert_eq!(records.by_ref().take(842).count(), 842);
-    let id = member.id().to_string();
-    assert!(Command::new("kill").arg(id).status().unwrap().success());
-    assert_eq!(member.wait().expect("it ends").code(), Some(143));
+    let status = member.stop(Duration::from_secs(60));
+    assert_eq!(status.expect("it ends").code(), Some(143));
     broker.run(&["group", "delete", "billing", "-y"]).exits(0);
 }
 

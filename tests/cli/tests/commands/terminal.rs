@@ -3,9 +3,10 @@
 use std::fs::File;
 use std::io::{Read as _, Write as _};
 use std::os::fd::FromRawFd as _;
-use std::process::Command;
 use std::ptr::null_mut;
+use std::time::Duration;
 
+use headwater_test_support::Process;
 use headwater_test_support::cli::{Broker, program};
 use headwater_wait::Wait;
 
@@ -136,20 +137,17 @@ fn a_redrive_asks_again_before_it_skips_a_letter_that_has_arrived_since_its_ques
 fn ctrl_c_ends_a_prompt_and_changes_nothing() {
     let broker = Broker::start();
     let (user, terminal) = open_terminal();
-    let mut delete = program()
-        .args(["topic", "delete", "flights", "--endpoint", &broker.endpoint])
-        .stdin(terminal.try_clone().unwrap())
-        .stdout(terminal.try_clone().unwrap())
-        .stderr(terminal)
-        .spawn()
-        .unwrap();
+    let mut delete = Process::start(
+        program()
+            .args(["topic", "delete", "flights", "--endpoint", &broker.endpoint])
+            .stdin(terminal.try_clone().unwrap())
+            .stdout(terminal.try_clone().unwrap())
+            .stderr(terminal),
+    )
+    .unwrap();
     let screen = read_until(&user, b']');
     assert!(screen.ends_with("[y/N"), "{screen}");
-    let id = delete.id().to_string();
-    let killed = Command::new("kill").args(["-INT", &id]).status();
-    assert!(killed.unwrap().success());
-    let status =
-        Wait::seconds(20).until_blocking("the program ends", || delete.try_wait().unwrap());
-    assert_eq!(status.code(), Some(130));
+    let status = delete.interrupt(Duration::from_secs(20));
+    assert_eq!(status.expect("it ends").code(), Some(130));
     broker.run(&["topic", "describe", "flights"]).exits(0);
 }
