@@ -1,4 +1,4 @@
-//! Generates a private CA and certificates, with P-256 keys.
+//! Generates a private CA and certificates, with the default key type of rcgen.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime};
