@@ -91,10 +91,27 @@ impl Application {
         let records = client.records(self.sent..self.sent + PARTITIONS);
         self.sent += PARTITIONS;
         self.producer.send(&records);
-        for delivery in self.producer.take(records.len()).await {
-            assert!(matches!(delivery, Delivery::Stored { .. }), "{delivery:?}");
+        let sent_at = Instant::now();
+        let mut stored = BTreeSet::new();
+        while stored.len() < records.len() {
+            match self.producer.take(1).await.remove(0) {
+                Delivery::Stored { key, .. } => assert!(stored.insert(key), "reported twice"),
+                Delivery::Refused { key, error } => {
+                    let is_in_time = sent_at.elapsed() < RECOVERY_MAX;
+                    assert!(self.has_expired_unsent(&error) && is_in_time, "{error}");
+                    eprintln!("{} sends {key} again", self.client);
+                    let index = records.iter().position(|it| it.key == key).unwrap();
+                    self.producer.send(&records[index..=index]);
+                }
+            }
         }
-        records.into_iter().map(|it| it.key).collect()
+        stored
+    }
+
+    /// kafka-python 2.0 also applies its request timeout to the records in its queue. One that waits
+    /// behind a request to a frozen broker therefore fails, and the application must send it again.
+    fn has_expired_unsent(&self, error: &str) -> bool {
+        self.client == "kafka-python-2.0" && error.contains("since batch creation")
     }
 
     /// Earlier records may be delivered again, if a commit was lost with the coordinator.
