@@ -18,6 +18,8 @@ const RECOVERY_MAX: Duration = Duration::from_secs(29);
 /// A client may pick the frozen broker again to ask for metadata, at the cost of another timeout. With
 /// its default timeouts, even its best delay exceeds [`RECOVERY_MAX`].
 const FREEZES_MAX: usize = 3;
+/// Ends a test whose client fails a record again and again. [`RECOVERY_MAX`] judges the delay.
+const RESEND_TIME_MAX: Duration = Duration::from_secs(60);
 /// Longer than each of the timeouts.
 const IDLE_TIME: Duration = Duration::from_secs(15);
 
@@ -97,8 +99,8 @@ impl Application {
             match self.producer.take(1).await.remove(0) {
                 Delivery::Stored { key, .. } => assert!(stored.insert(key), "reported twice"),
                 Delivery::Refused { key, error } => {
-                    let is_in_time = sent_at.elapsed() < RECOVERY_MAX;
-                    assert!(self.has_expired_unsent(&error) && is_in_time, "{error}");
+                    let may_resend = sent_at.elapsed() < RESEND_TIME_MAX;
+                    assert!(self.has_expired_in_queue(&error) && may_resend, "{error}");
                     eprintln!("{} sends {key} again", self.client);
                     let index = records.iter().position(|it| it.key == key).unwrap();
                     self.producer.send(&records[index..=index]);
@@ -110,8 +112,8 @@ impl Application {
 
     /// kafka-python 2.0 also applies its request timeout to the records in its queue. One that waits
     /// behind a request to a frozen broker therefore fails, and the application must send it again.
-    fn has_expired_unsent(&self, error: &str) -> bool {
-        self.client == "kafka-python-2.0" && error.contains("since batch creation")
+    fn has_expired_in_queue(&self, error: &str) -> bool {
+        self.client == "kafka-python-2.0" && error.contains("record(s) expired")
     }
 
     /// Earlier records may be delivered again, if a commit was lost with the coordinator.
