@@ -18,7 +18,8 @@ const RECOVERY_MAX: Duration = Duration::from_secs(29);
 /// A client may pick the frozen broker again to ask for metadata, at the cost of another timeout. With
 /// its default timeouts, even its best delay exceeds [`RECOVERY_MAX`].
 const FREEZES_MAX: usize = 3;
-/// Ends a test whose client fails a record again and again. [`RECOVERY_MAX`] judges the delay.
+/// The test sends an expired record again, so without this limit it would never end if the record
+/// always expired. [`RECOVERY_MAX`] judges the delay.
 const RESEND_TIME_MAX: Duration = Duration::from_secs(60);
 /// Longer than each of the timeouts.
 const IDLE_TIME: Duration = Duration::from_secs(15);

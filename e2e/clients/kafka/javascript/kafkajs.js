@@ -37,7 +37,8 @@ const COMMIT_INTERVAL_MS = 200
 const readUncommitted = process.env.ISOLATION_LEVEL !== 'read_committed'
 
 const [bootstrap, step, topic, ...args] = process.argv.slice(2)
-const { requestTimeout, metadataMaxAge } = JSON.parse(process.env.CLIENT_TIMEOUTS ?? '{}')
+const timeouts = JSON.parse(process.env.CLIENT_TIMEOUTS ?? '{}')
+const { requestTimeout, metadataMaxAge, sessionTimeout, 'retry.retries': retries } = timeouts
 const kafka = new Kafka({
   brokers: bootstrap.split(','),
   logLevel: logLevel.ERROR,
@@ -167,7 +168,8 @@ async function readInGroup(count, groupId) {
  * @param {string | undefined} offset the offset to seek to in partition 0
  */
 async function follow(groupId, offset) {
-  const consumer = kafka.consumer({ groupId, readUncommitted, metadataMaxAge })
+  const retry = retries === undefined ? undefined : { retries }
+  const consumer = kafka.consumer({ groupId, readUncommitted, metadataMaxAge, sessionTimeout, retry })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   await consumer.run({
