@@ -22,7 +22,8 @@ const TOPIC: &str = "payments";
 const PARTITIONS: u32 = 3;
 /// A spec with optional logins: mirrors log in over TLS, while the test's own clients need no
 /// login.
-const SECURED: &str = "{storage: {size: 1Gi}, security: {login: Optional}}";
+/// A mirror's login must describe the cluster and all groups, which a User's `allow` cannot grant.
+const SECURED: &str = "{storage: {size: 1Gi}, security: {login: Optional, allow: [{principal: headwater/copier, role: view}]}}";
 
 /// Partition, offset and value.
 type Records = BTreeSet<(u32, u64, Bytes)>;
@@ -51,7 +52,7 @@ async fn start_standby(kube: &Kubernetes) {
         + &topic("primary", &declared.to_string())
         + &user(
             "copier",
-            "{clusterRef: {name: primary}, allow: [{role: consume, topics: ['*']}, {role: view, groups: ['*']}]}",
+            "{clusterRef: {name: primary}, allow: [{role: consume, topics: ['*']}]}",
         );
     kube.apply(NAMESPACE, &manifests).await.unwrap();
     kube.await_ready::<Topic>(NAMESPACE, "primary").await;
