@@ -126,15 +126,18 @@ impl Execution<'_> {
         let directory = manifest.parent().context("a manifest is in a directory")?;
         let command = || {
             let mut command = Command::new(&executable);
-            for (name, value) in static_cargo().get_envs() {
-                match value {
-                    Some(value) => command.env(name, value),
-                    None => command.env_remove(name),
-                };
-            }
             self.set_environment(&mut command);
             command.env("CARGO_MANIFEST_DIR", directory);
-            command.env("HEADWATER_PROGRAMS", &self.programs);
+            // Without these variables, an end-to-end test builds the programs in its own profile.
+            if tests.is_optimised() {
+                for (name, value) in static_cargo().get_envs() {
+                    match value {
+                        Some(value) => command.env(name, value),
+                        None => command.env_remove(name),
+                    };
+                }
+                command.env("HEADWATER_PROGRAMS", &self.programs);
+            }
             command.args(tests.arguments()).current_dir(directory);
             command
         };

@@ -65,6 +65,16 @@ impl Tests {
         self
     }
 
+    /// Runs the tests with the unoptimised programs, which are linked dynamically.
+    pub(super) fn unoptimised(mut self) -> Tests {
+        self.features = Features::Workspace;
+        self
+    }
+
+    pub(super) fn is_optimised(&self) -> bool {
+        self.features != Features::Workspace
+    }
+
     pub(super) fn skip(mut self, filters: &'static str) -> Tests {
         self.skips.extend(filters.split(' '));
         self

@@ -23,7 +23,7 @@ pub(super) enum Features {
     /// access to private state.
     Planted,
     /// The unoptimised build of `cargo test --workspace`. It serves the packages that neither
-    /// `Shipped` nor `Planted` selects.
+    /// `Shipped` nor `Planted` selects, and the tests that need dynamically linked programs.
     Workspace,
 }
 

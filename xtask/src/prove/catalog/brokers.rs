@@ -122,9 +122,11 @@ fn cluster() -> Vec<Unit> {
         others("cluster/losses", 8).tests(suite.take(
             "disaster:: groups_topic:: lost_disk:: lost_markers:: no_loss:: recovery:: stale_isr:: unclean::",
         )),
-        others("cluster/remedies", 7)
-            .tools("kcat libfaketime")
-            .tests(suite.take("findings:: remedies::")),
+        // These tests preload libfaketime, which has no effect on the static, optimised programs.
+        Unit::new("cluster/clocks", 3)
+            .tools("libfaketime")
+            .tests(suite.take("remedies::clocks::").unoptimised()),
+        others("cluster/remedies", 7).tests(suite.take("findings:: remedies::")),
         others("cluster/rest", 8).needs(&[Root]).tests(suite.rest()),
     ]);
     units
