@@ -128,7 +128,8 @@ impl Execution<'_> {
             let mut command = Command::new(&executable);
             self.set_environment(&mut command);
             command.env("CARGO_MANIFEST_DIR", directory);
-            // Without these variables, an end-to-end test builds the programs in its own profile.
+            // These variables make an end-to-end test start the static programs. Without them, it
+            // builds and starts the programs of its own cargo profile.
             if tests.is_optimised() {
                 for (name, value) in static_cargo().get_envs() {
                     match value {

@@ -122,7 +122,8 @@ fn cluster() -> Vec<Unit> {
         others("cluster/losses", 8).tests(suite.take(
             "disaster:: groups_topic:: lost_disk:: lost_markers:: no_loss:: recovery:: stale_isr:: unclean::",
         )),
-        // These tests preload libfaketime, which has no effect on the static, optimised programs.
+        // These tests change a broker's clock by preloading libfaketime. Only a dynamically linked
+        // program loads it, and the optimised programs are linked statically.
         Unit::new("cluster/clocks", 3)
             .tools("libfaketime")
             .tests(suite.take("remedies::clocks::").unoptimised()),
