@@ -22,7 +22,8 @@ const TOPIC: &str = "payments";
 const PARTITIONS: u32 = 3;
 /// A spec with optional logins: mirrors log in over TLS, while the test's own clients need no
 /// login.
-/// A mirror's login must describe the cluster and all groups, which a User's `allow` cannot grant.
+/// A mirror's login must describe the cluster and all groups. A User's `allow` covers only its own
+/// namespace, so the Cluster grants that.
 const SECURED: &str = "{storage: {size: 1Gi}, security: {login: Optional, allow: [{principal: headwater/copier, role: view}]}}";
 
 /// Partition, offset and value.

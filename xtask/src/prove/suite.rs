@@ -65,7 +65,8 @@ impl Tests {
         self
     }
 
-    /// Runs the tests with the unoptimised programs, which are linked dynamically.
+    /// Runs the tests with the unoptimised programs. They are linked dynamically, and a preloaded
+    /// library such as libfaketime has no effect on a static program.
     pub(super) fn unoptimised(mut self) -> Tests {
         self.features = Features::Workspace;
         self
