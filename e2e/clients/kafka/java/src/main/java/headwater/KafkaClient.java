@@ -75,6 +75,7 @@ public final class KafkaClient {
             case "group" -> client.group(topic, Integer.parseInt(arguments[3]), arguments[4]);
             case "follow" -> client.follow(topic, arguments[3]);
             case "admin" -> client.admin(topic);
+            case "configure-group" -> client.configureGroup(arguments[2], arguments[3], arguments[4]);
             case "transact" -> client.transact(topic, arguments.length > 3 ? arguments[3] : null);
             default -> throw new IllegalArgumentException("unknown step: " + arguments[1]);
         }
@@ -248,6 +249,15 @@ public final class KafkaClient {
             printTopic(admin, resource);
             admin.deleteTopics(List.of(topic)).all().get();
             print(Map.of("exists", admin.listTopics().names().get().contains(topic)));
+        }
+    }
+
+    private void configureGroup(String group, String key, String value)
+            throws ExecutionException, InterruptedException {
+        var resource = new ConfigResource(ConfigResource.Type.GROUP, group);
+        var change = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
+        try (var admin = Admin.create(settings)) {
+            admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all().get();
         }
     }
 
