@@ -28,8 +28,13 @@ impl Simulation {
         key: PartitionKey,
         state: &PublishedState,
     ) {
+        let head = self.check.image.partition(key).and_then(|it| it.tier);
+        // A follower may learn of a deletion from the tier's head before its leader moves its log
+        // start. It then drops those records, and can serve them from neither its disk nor the tier.
+        let tier_start = head.map(|it| it.start).unwrap_or_default();
+        let dropped_end = tier_start.min(state.view.local_start());
         let history = self.check.history(key);
-        if let Some(open) = history.first_open(state.view.log_start()) {
+        if let Some(open) = history.first_open(state.view.log_start().max(dropped_end)) {
             let end = state.last_stable_offset;
             assert!(
                 end <= open || history.damaged_on == Some(id) || history.is_abandoned,
