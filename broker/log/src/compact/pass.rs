@@ -146,24 +146,30 @@ impl Log {
     /// Starts a pass. At most one may run at a time. All records below `committed` are committed.
     pub fn start_pass(&self, request: PassRequest, committed: Offset) -> Pass {
         let (view, damaged) = (self.view(), self.damaged());
-        let inputs = view.sealed_segments(request.limit).map(|segment| {
-            let offsets = segment.base_offset()..segment.end_offset();
-            let overlaps = |it: &Range<Offset>| it.start < offsets.end && offsets.start < it.end;
-            let readable_start = offsets.start.max(self.shared.deleted_damage_end());
-            Input {
-                readable_start,
-                is_skipped: offsets.is_empty()
-                    || damaged.iter().any(overlaps)
-                    || readable_start > offsets.start.max(view.deleted_end()),
-                size_bytes: segment.size_bytes(),
-                offsets,
-            }
-        });
+        // A power cut brings back the records whose deletion is not durable yet. If the pass left
+        // them out, it could remove a tombstone and keep the value that the tombstone has deleted.
+        let deleted_end = self.durable_local_start();
+        let inputs = view
+            .sealed_segments(deleted_end, request.limit)
+            .map(|segment| {
+                let offsets = segment.base_offset()..segment.end_offset();
+                let overlaps =
+                    |it: &Range<Offset>| it.start < offsets.end && offsets.start < it.end;
+                let readable_start = offsets.start.max(self.shared.deleted_damage_end());
+                Input {
+                    readable_start,
+                    is_skipped: offsets.is_empty()
+                        || damaged.iter().any(overlaps)
+                        || readable_start > offsets.start.max(view.deleted_end()),
+                    size_bytes: segment.size_bytes(),
+                    offsets,
+                }
+            });
         let inputs: VecDeque<Input> = inputs.collect();
         let mut stored = StoredCompaction::clone(&self.compaction.stored);
         stored.pass += 1;
         stored.referenced_end = stored.referenced_end.max(request.limit);
-        let start = stored.progress.first_dirty_offset.max(self.local_start);
+        let start = stored.progress.first_dirty_offset.max(deleted_end);
         Pass {
             phase: Some(Phase::Map(KeyMap::new(
                 start,

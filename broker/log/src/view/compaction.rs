@@ -30,7 +30,7 @@ impl LogView {
             dirty_since_ms: view.append_times.earliest_at(dirty_start),
             ..Backlog::default()
         };
-        for segment in self.sealed_segments(end) {
+        for segment in self.sealed_segments(view.local_start, end) {
             backlog.end = segment.end_offset();
             if backlog.end <= dirty_start {
                 backlog.clean_bytes += segment.size_bytes();
@@ -50,7 +50,7 @@ impl LogView {
         durable_end: Offset,
         now: Now,
     ) -> Offset {
-        self.sealed_segments(durable_end)
+        self.sealed_segments(self.0.local_start, durable_end)
             .map(|segment| segment.end_offset())
             .take_while(|end| config.is_past_min_lag(self.latest_append_ms(*end), now))
             .last()
@@ -62,13 +62,17 @@ impl LogView {
         self.0.shared.durable_starts().local
     }
 
-    pub(crate) fn sealed_segments(&self, end: Offset) -> impl Iterator<Item = &Arc<Segment>> {
-        let view = &*self.0;
-        let sealed = view.segments.split_last().map(|(_, sealed)| sealed);
+    /// Returns the sealed segments that end above `start`, and at or below `end`.
+    pub(crate) fn sealed_segments(
+        &self,
+        start: Offset,
+        end: Offset,
+    ) -> impl Iterator<Item = &Arc<Segment>> {
+        let sealed = self.0.segments.split_last().map(|(_, sealed)| sealed);
         sealed
             .unwrap_or_default()
             .iter()
-            .skip_while(|segment| segment.end_offset() <= view.local_start)
+            .skip_while(move |segment| segment.end_offset() <= start)
             .take_while(move |segment| segment.end_offset() <= end)
     }
 

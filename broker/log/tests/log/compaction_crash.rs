@@ -187,3 +187,21 @@ fn damage_among_deleted_records_holds_back_no_pass() {
         }
     }
 }
+
+#[test]
+fn a_deletion_that_a_power_cut_undoes_brings_back_no_deleted_key() {
+    for new_start in (3..360).step_by(21) {
+        let fixture = Fixture::new();
+        let mut log = filled(&fixture);
+        let history = rows(&log.view());
+        let _unsynced = log.advance_start(Offset::new(new_start)).unwrap();
+        for _ in 0..2 {
+            let pass = start(&log);
+            let result = finish(&mut log, pass);
+            assert!(matches!(result, Ok(_) | Err(PassError::Cancelled)));
+            log.raise_tombstone_removal_offset(Offset::MAX);
+        }
+        let context = format!("start {new_start}");
+        check_recovery(fixture.disk.crash(Survival::Nothing), &history, &context);
+    }
+}
