@@ -175,7 +175,7 @@ async fn a_pattern_matches_whole_names_and_later_topics() {
 async fn a_static_member_keeps_its_partition_across_a_restart() {
     let mut rounds = Rounds::start().await;
     // A stopped member keeps its partition only until its session expires, and on a busy machine a
-    // JVM can take longer to start than the default of 45 s.
+    // JVM can take longer to start than the default session timeout of 45 s.
     let (setting, longest) = ("consumer.session.timeout.ms", "1800000");
     let args = ["configure-group", GROUP, setting, longest];
     JAVA.run::<()>(&rounds.cluster.bootstrap, &args).await;
