@@ -145,7 +145,9 @@ fn tenants() -> Vec<Unit> {
     let unit = |name, minutes| Unit::new(name, minutes).needs(&[Root]);
     vec![
         unit("tenants/stored-state", 6).tests(suite.take("long::capped_stored_state")),
-        unit("tenants/rest", 10).tests(suite.take("long::capped")),
+        unit("tenants/together", 14).tests(suite.take("long::capped_together")),
+        unit("tenants/connections", 10).tests(suite.take("long::capped_connections")),
+        unit("tenants/rest", 3).tests(suite.take("long::capped")),
         unit("soak", 18).tests(suite.take("long::soak")),
     ]
 }
