@@ -257,8 +257,9 @@ findings! {
          other readers have had to wait for it in the last 5 minutes.",
         "find out why the named client does not read; if its pauses are normal, lower its fetch size or raise the broker's memory limit";
     MemoryNearlyFull "MEMORY_NEARLY_FULL" Warning,
-        "Memory that the kernel cannot reclaim has exceeded 80% of the cgroup's limit in the last 5 \
-         minutes. The broker closes connections of the tenant with the most busy ones.",
+        "Memory that the kernel cannot reclaim has exceeded 80% of the cgroup's limit, or has left \
+         too little room for responses, in the last 5 minutes. The broker closes connections of \
+         the tenant with the most busy ones.",
         "raise the memory limit; if socket buffers are the largest part, lower limits.connections_max or give that tenant a quota of connections";
     AddressUnreachable "ADDRESS_UNREACHABLE" Warning,
         "The broker advertises an address such as 0.0.0.0, which clients on other machines cannot reach.",

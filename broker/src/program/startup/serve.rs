@@ -420,6 +420,7 @@ impl LogsOpen {
         process.spawn_until_stop(return_freed_pages());
         process.spawn_until_stop(relieve_pressure(
             settings.memory.limit.bytes,
+            broker.memory().responses.hot(),
             open.clone(),
             data.findings.clone(),
             settings.node_name.clone(),

@@ -76,6 +76,10 @@ impl Pool {
         self.0.state.lock().used
     }
 
+    pub(super) fn unused(&self) -> usize {
+        self.0.size.saturating_sub(self.used())
+    }
+
     /// Describes the clients that hold this pool's memory because they do not read.
     pub(super) fn describe_stall(&self) -> Option<String> {
         let unread = &self.0.state.lock().unread;

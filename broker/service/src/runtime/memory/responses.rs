@@ -63,6 +63,11 @@ impl ResponseBudget {
         }
     }
 
+    /// Returns the pool for local reads, which is most of the budget and fills without a wait.
+    pub fn hot(&self) -> Pool {
+        self.hot.clone()
+    }
+
     pub fn used_bytes(&self) -> usize {
         self.hot.used() + self.cold.used() + self.small.used()
     }
