@@ -276,7 +276,9 @@ impl Operator {
         let api = connection.clone();
         let client = fake::client(move |request| {
             api.call_with_state(request.0 != "GET", |state| {
-                state.world.check_request(&request, &state.visible);
+                state
+                    .world
+                    .check_request(&request, &state.visible, &state.stranded);
                 state.world.serve(request)
             })
         });

@@ -34,6 +34,8 @@ pub(super) struct State {
     recent: VecDeque<Quorum>,
     /// Every state of the metadata that the current reconciliation may have seen.
     pub(super) visible: Vec<Quorum>,
+    /// The pods whose volume no Node could mount when the current reconciliation began.
+    pub(super) stranded: Vec<String>,
 }
 
 pub(super) struct Faults {
@@ -81,6 +83,11 @@ impl State {
 
     pub(super) fn begin_reconciliation(&mut self) {
         self.visible = self.recent.iter().cloned().collect();
+        let pods = self.world.quorum.image.brokers().map(|it| &it.node_name);
+        self.stranded = pods
+            .filter(|it| self.world.is_stranded(it))
+            .cloned()
+            .collect();
     }
 
     /// Returns the metadata as a follower may have it.
@@ -109,6 +116,7 @@ impl Connection {
             faults,
             recent: VecDeque::new(),
             visible: Vec::new(),
+            stranded: Vec::new(),
         };
         Connection {
             state: Mutex::new(state),

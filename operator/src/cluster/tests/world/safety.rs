@@ -12,14 +12,19 @@ use super::{World, pod_path};
 use crate::fake::RecordedRequest;
 
 impl World {
-    pub(super) fn check_request(&self, (method, path, body): &RecordedRequest, visible: &[Quorum]) {
+    pub(super) fn check_request(
+        &self,
+        (method, path, body): &RecordedRequest,
+        visible: &[Quorum],
+        stranded: &[String],
+    ) {
         let always =
             |holds: &dyn Fn(&Quorum) -> bool| visible.iter().chain([&self.quorum]).all(holds);
         let target_uid = |path: &str| self.objects.get(path).map(|it| &it["metadata"]["uid"]);
         if method == "DELETE" && path.contains("/persistentvolumeclaims/") {
             if let Some(uid) = target_uid(path).filter(|uid| **uid == body["preconditions"]["uid"])
             {
-                self.check_claim_deletion(uid);
+                self.check_claim_deletion(uid, stranded);
             }
         } else if path.ends_with("/eviction") {
             let pod = body["metadata"]["name"].as_str().unwrap();
@@ -62,10 +67,13 @@ impl World {
         }
     }
 
-    fn check_claim_deletion(&self, uid: &Value) {
+    fn check_claim_deletion(&self, uid: &Value, stranded: &[String]) {
         let storage = super::brokers::storage_of(uid);
+        // A Node may register just after the operator has looked for it, and the deletion of a claim
+        // can have no precondition on another object.
+        let is_stranded = |pod: &String| self.is_stranded(pod) || stranded.contains(pod);
         let is_given_up =
-            |it: &Broker| it.admin_state == AdminState::Leaving && self.is_stranded(&it.node_name);
+            |it: &Broker| it.admin_state == AdminState::Leaving && is_stranded(&it.node_name);
         if let Some(broker) = self.quorum.broker_on(storage) {
             assert!(
                 is_given_up(broker),
