@@ -64,9 +64,9 @@ impl DescriptorSplit {
     }
 
     /// Keeps the files of a data directory within their part.
-    pub fn limit_files(&self, disk: impl Disk) -> Arc<dyn Disk> {
+    pub fn limit_files(&self, disk: Arc<dyn Disk>) -> Arc<dyn Disk> {
         let wait = || std::thread::sleep(REFUSAL_BACKOFF);
-        Arc::new(BudgetedDisk::new(Arc::new(disk), self.files, wait))
+        Arc::new(BudgetedDisk::new(disk, self.files, wait))
     }
 
     pub fn log(&self) {

@@ -59,6 +59,8 @@ pub(super) struct OpenData {
     pub(super) replication: ReplicationQueues,
     pub(super) findings: Findings,
     pub(super) disk: Arc<dyn Disk>,
+    /// See [`LockedDirectory::lock`].
+    pub(super) lock: Arc<dyn Disk>,
     pub(super) producer_memory: Arc<ProducerMemory>,
     pub(super) tenants: TenantCache,
     pub(super) compaction_budget: CompactionBudget,
@@ -156,7 +158,10 @@ fn open_all(
     let findings = Findings::default();
     let data_dir = settings.data_dir.display();
     let LockedDirectory {
-        disk, mut identity, ..
+        disk,
+        lock,
+        mut identity,
+        ..
     } = directory;
     let file_systems = disk
         .file_systems()
@@ -339,6 +344,7 @@ fn open_all(
         replication,
         findings,
         disk,
+        lock,
         compaction_budget: CompactionBudget::new(compaction_limits),
     })
 }

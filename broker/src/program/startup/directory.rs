@@ -15,6 +15,8 @@ use crate::runtime::platform::boot_id;
 /// The locked data directory and its identity.
 pub(super) struct LockedDirectory {
     pub(super) disk: Arc<dyn Disk>,
+    /// The disk that `disk` wraps. It holds the directory's lock, and each open file refers to it.
+    pub(super) lock: Arc<dyn Disk>,
     pub(super) identity: Identity,
     /// Whether the directory contains nothing but its own storage id.
     pub(super) is_empty: bool,
@@ -39,12 +41,15 @@ pub(super) fn lock_and_read_identity(settings: &Settings) -> anyhow::Result<Lock
     let disk = OsDisk::open(&settings.data_dir)
         .with_context(|| format!("cannot open the data directory {data_dir}"))?;
     crate::program::restore::check_finished(&settings.data_dir)?;
-    read_identity(settings, settings.descriptors.limit_files(disk))
+    let lock: Arc<dyn Disk> = Arc::new(disk);
+    let disk = settings.descriptors.limit_files(lock.clone());
+    read_identity(settings, disk, lock)
 }
 
 pub(super) fn read_identity(
     settings: &Settings,
     disk: Arc<dyn Disk>,
+    lock: Arc<dyn Disk>,
 ) -> anyhow::Result<LockedDirectory> {
     let data_dir = settings.data_dir.display();
     let identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())
@@ -54,6 +59,7 @@ pub(super) fn read_identity(
         .with_context(|| format!("in the data directory {data_dir}"))?;
     Ok(LockedDirectory {
         disk,
+        lock,
         identity,
         is_empty: empty,
     })

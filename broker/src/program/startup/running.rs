@@ -116,7 +116,7 @@ pub struct RunningBroker {
     pub(super) identity: Arc<Mutex<Identity>>,
     pub(super) process: Process,
     /// Dropping the last reference unlocks the data directory.
-    pub(super) disk: Arc<dyn Disk>,
+    pub(super) lock: Arc<dyn Disk>,
 }
 
 impl RunningBroker {
@@ -189,10 +189,10 @@ impl RunningBroker {
     pub async fn stop(self) -> anyhow::Result<()> {
         // Hold a reference so that the last one is dropped here. If another thread dropped the last
         // one, the count could reach zero before that thread has released the lock.
-        let disk = self.disk.clone();
+        let lock = self.lock.clone();
         let result = self.stop_for_exit().await;
         let released = async {
-            while Arc::strong_count(&disk) > 1 {
+            while Arc::strong_count(&lock) > 1 {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         };
@@ -288,5 +288,38 @@ async fn join_or_abort(mut server: JoinHandle<()>, deadline: tokio::time::Instan
     if timeout_at(deadline, &mut server).await.is_err() {
         tracing::warn!("connections were closed after shutdown_grace");
         server.abort();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use headwater_log::OsDisk;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_stop_waits_for_a_thread_that_holds_only_a_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let settings = Settings::embedded(&[
+            ("data_dir", dir.path().to_str().unwrap()),
+            ("form", "true"),
+            ("listen.client", "127.0.0.1:0"),
+            ("listen.http", "127.0.0.1:0"),
+            ("mirror.sources_dir", "none"),
+            ("storage.shards", "1"),
+            ("disk_guard.reserve_bytes", "1MiB"),
+        ]);
+        let broker = crate::start(settings.unwrap()).await.unwrap();
+        let file = broker.storage.env().disk.open(Path::new("identity"), false);
+        let file = file.unwrap();
+        std::thread::spawn(move || {
+            // Injected fault: a thread that is starved of CPU.
+            std::thread::sleep(Duration::from_secs(2));
+            drop(file);
+        });
+        broker.stop().await.unwrap();
+        OsDisk::open(dir.path()).unwrap();
     }
 }

@@ -545,7 +545,7 @@ impl LogsOpen {
             metrics,
             identity,
             process,
-            disk: data.disk,
+            lock: data.lock,
         }
     }
 }

@@ -381,7 +381,8 @@ impl DirectoryLocked {
                 .restore(restore, &settings, disk.clone())
                 .await?
             {
-                let read = move || directory::read_identity(&settings, disk);
+                let lock = self.directory.lock.clone();
+                let read = move || directory::read_identity(&settings, disk, lock);
                 self.directory = tokio::task::spawn_blocking(read).await??;
                 return Ok(BootstrapRequest::Form(new_cluster));
             }

@@ -32,6 +32,7 @@ fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<OpenData> {
     let cluster = ClusterId(Uuid::from_u128(2));
     identity.bind_cluster(cluster)?;
     let directory = LockedDirectory {
+        lock: disk.clone(),
         disk,
         identity,
         is_empty: false,
