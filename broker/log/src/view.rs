@@ -16,6 +16,7 @@ use crate::files::{self, PartitionFiles};
 use crate::limits::{BATCH_BYTES_MAX, READ_NOWAIT_BYTES_MAX, SCAN_CHUNK_BYTES};
 use crate::log::Log;
 use crate::planted::{self, Bug};
+use crate::recovery::replay::Replay;
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::{IndexPosition, Segment};
 use crate::shared::Shared;
@@ -198,17 +199,33 @@ impl LogView {
         // remove its batches from `start` on. It may lack producers that were evicted after
         // `start`, but the follower would evict those too by the time it reaches that snapshot's
         // offset.
-        for at in names
-            .producer_snapshots
-            .into_iter()
-            .filter(|at| *at >= start)
-        {
+        let snapshots = names.producer_snapshots;
+        for &at in snapshots.iter().filter(|at| **at >= start) {
             if let Some(producers) = read_snapshot(disk, key, at)? {
                 return Ok(producers.truncated_to(start).encode());
             }
         }
-        let pending = pending.filter(|it| it.base >= start);
-        Ok(pending.map(|it| it.encode_at(start)).unwrap_or_default())
+        if let Some(pending) = pending.filter(|it| it.base >= start) {
+            return Ok(pending.encode_at(start));
+        }
+        let view = &*self.0;
+        if view.segments.iter().any(|it| it.base_offset() == start) {
+            return Ok(Vec::new());
+        }
+        // Damage has moved the start into a segment, and snapshots are written at a segment's base.
+        let replay = Replay {
+            env: &view.env,
+            key,
+            // The follower applies its own limit.
+            producers_max: usize::MAX,
+            tombstone_removal_offset: view.compaction.progress.tombstone_removal_offset,
+            segments: &view.segments,
+            epochs: Some(&view.epochs),
+            append_times: &view.append_times,
+        };
+        let replayed = replay.producers(&snapshots, start);
+        let replayed = replayed.map_err(|error| view.classify_error(error, start))?;
+        Ok(replayed.producers.encode())
     }
 
     /// Like [`LogView::read`], for replication: allows offsets from [`LogView::copy_start`] to the

@@ -1,6 +1,6 @@
 //! Producer state: duplicates, fencing and expiry.
 
-use crate::common::{Fixture, NOW, batch, batch_of, config};
+use crate::common::{Fixture, KEY, NOW, batch, batch_of, config};
 use headwater_log::limits::{
     IDLE_PARTITION_BYTES, PRODUCER_BYTES, PRODUCERS_MAX, PRODUCERS_RETAINED_MIN,
 };
@@ -563,4 +563,36 @@ fn new_partitions_of_a_full_tenant_leave_space_for_another() {
         bank.check_producer(&producer_batch(100, 0, 0, 1), NOW),
         ProducerCheck::Fresh
     );
+}
+
+#[test]
+fn a_replica_that_starts_after_damage_knows_the_earlier_producers() {
+    let fixture = Fixture::new();
+    let mut leader = fixture.open(config());
+    let known = [1, 2].map(|id| producer_batch(id, 0, 0, 3));
+    append(&mut leader, &known[0], NOW);
+    leader.seal_below(Offset::MAX).unwrap();
+    append(&mut leader, &known[1], NOW);
+    for salt in 0..2 {
+        append(&mut leader, &batch(1, salt), NOW);
+    }
+    fixture.sync(&mut leader);
+    leader.advance_start(Offset::new(7)).unwrap().run().unwrap();
+    leader.reclaim(usize::MAX).unwrap();
+    // Damage the deleted batch at offset 6, and let a read find it.
+    let segment = Log::dir(KEY).join(format!("{:020}.log", 3));
+    let position = known[1].header().size_bytes + batch(1, 0).header().size_bytes - 1;
+    fixture.disk.corrupt(&segment, position as u64, 1);
+    leader.view().read_copy(Offset::new(6), 1).unwrap_err();
+    let start = leader.copy_start();
+    assert_eq!(start.get(), 7);
+
+    let producers = leader.view().copy_producers().unwrap();
+    let fixture = Fixture::new();
+    let mut copy = fixture.open(config());
+    copy.reset_to(start, start, &producers).unwrap();
+    for batch in &known {
+        let check = copy.check_producer(batch, NOW);
+        assert!(matches!(check, ProducerCheck::Duplicate(_)), "{check:?}");
+    }
 }
